@@ -137,9 +137,19 @@ impl Erasure {
 
     /// As [`Self::add_shared`]. Chinese, Japanese and Korean write a full name as one word, so such a word is also found in a sentence.
     pub fn add_shared_name(&mut self, name: &str) {
-        let is_full_name = name.chars().all(|letter| letter >= FIRST_EAST_ASIAN) && !is_short(&lower_case(name));
-        let marks = self.marks_of(name).into_iter().map(|mark| Mark { is_whole: mark.is_whole && !is_full_name, ..mark });
+        if name.chars().all(|letter| letter >= FIRST_EAST_ASIAN) { self.add_shared_in_sentences(name) } else { self.add_shared(name) }
+    }
+
+    /// As [`Self::add_shared`], for a name that is no part of a longer one.
+    pub fn add_shared_in_sentences(&mut self, name: &str) {
+        let is_whole = is_short(&lower_case(name));
+        let marks = self.marks_of(name).into_iter().map(|mark| Mark { is_whole, ..mark });
         self.shared.extend(marks);
+    }
+
+    /// The record of an export has what was searched for, and no id.
+    pub fn add_searches_for(&mut self, name: &str) {
+        self.add_text(&format!("search={name}"));
     }
 
     pub fn add_case(&mut self, id: &str) {

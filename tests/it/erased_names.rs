@@ -68,9 +68,10 @@ async fn the_records_of_a_visit_lose_its_name_and_those_of_a_namesake_keep_it() 
     api.declare(BUILDING).await;
     let other = receive(api, NAMESAKE, 0).await;
     let mut erased = Vec::new();
-    for (number, name) in (1..).zip([NAMESAKE, "刘阳", "김민준"]) {
+    for (number, name) in (1..).zip([NAMESAKE, "刘阳", "김민준", "สมชาย", "Sukarno"]) {
         let visit = receive(api, name, number).await;
         assert!(records_of(api, &visit).await.contains(name));
+        assert_eq!(api.get(&format!("/audit/export?search={name}")).await.status, 200);
         let erase = async || (api.post(&format!("/people/visitor-{}/erase", visit.id), &json!({})).await.status == 200).then_some(());
         until("the visitor is erased", erase).await;
         erased.push((name, visit));
@@ -79,6 +80,18 @@ async fn the_records_of_a_visit_lose_its_name_and_those_of_a_namesake_keep_it() 
         let is_gone = async || (!records_of(api, visit).await.contains(name)).then_some(());
         until_within(ERASED_WITHIN, &format!("no record of the visit has {name}"), is_gone).await;
     }
+    let are_searches_gone = async || {
+        let exports = api.get("/audit?action=audit.exported").await;
+        let is_gone = |(name, _): &(&str, Visit)| !exports.text.contains(name);
+        (exports.body["total"] == erased.len() && erased.iter().all(is_gone)).then_some(())
+    };
+    until_within(ERASED_WITHIN, "no record of an export has a name", are_searches_gone).await;
+    let hedda = receive(api, "Hedda", 9).await;
+    let erase = async || (api.post(&format!("/people/visitor-{}/erase", hedda.id), &json!({})).await.status == 200).then_some(());
+    until("the namesake of the host is erased", erase).await;
+    let is_erased = async || Some(records_of(api, &hedda).await).filter(|records| !records.contains("\"Hedda\""));
+    let records = until_within(ERASED_WITHIN, "her records have lost her name", is_erased).await;
+    assert_eq!(records.matches(" Hostmann").count(), records.matches("Hedda Hostmann").count(), "{records}");
     let kept = records_of(api, &other).await;
     assert!(kept.contains(NAMESAKE) && !kept.contains("erased-"), "{kept}");
 }

@@ -58,6 +58,8 @@ struct Sharing {
     is_more_than_name: bool,
     /// Also in its capital letters.
     is_equal: bool,
+    /// As a first name is of a full name.
+    is_part_of_other: bool,
 }
 
 /// `also`: further names, addresses and numbers. `erasure`: an empty one, with its pseudonym.
@@ -133,7 +135,12 @@ impl Plan {
             if is_id {
                 self.erasure.is_id_shared |= sharing.is_equal;
             } else if !sharing.is_more_than_name {
-                self.erasure.add_shared_name(text);
+                self.erasure.add_searches_for(text);
+                if sharing.is_part_of_other {
+                    self.erasure.add_shared_name(text);
+                } else {
+                    self.erasure.add_shared_in_sentences(text);
+                }
             }
             if sharing.is_more_than_name && (!own.contains(text) || is_id && !subject.is_known()) {
                 let message = format!("`{text}` also stands for {}, so nothing was erased; leave it out", owners.join(", "));
@@ -233,7 +240,15 @@ fn sharing<'t>(groups: Groups, subject: &Subject, texts: &BTreeSet<&'t str>) -> 
     let mut found: Vec<(&str, Erasure, Sharing)> = texts.iter().map(|text| (*text, probe(&[*text]), Sharing::default())).collect();
     let is_staff = matches!(subject.kind, SubjectKind::Person | SubjectKind::Former);
     let mut note = |other: &str, used: Use, owner: &dyn Fn() -> String| {
-        if !clues.are_in(other) || any.erase_text(other).is_none() {
+        if !clues.are_in(other) {
+            return;
+        }
+        let longer = other.to_lowercase();
+        for (text, _, sharing) in &mut found {
+            let part = text.to_lowercase();
+            sharing.is_part_of_other |= longer != part && longer.contains(&part);
+        }
+        if any.erase_text(other).is_none() {
             return;
         }
         for (text, _, sharing) in found.iter_mut().filter(|(_, probe, _)| probe.erase_text(other).is_some()) {
