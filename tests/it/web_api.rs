@@ -6,6 +6,7 @@ use spalla_broker::client::Version;
 use spalla_broker::message::{Message, Qos};
 use spalla_shared::topic::DeviceTopic;
 use spalla_tests::api::Api;
+use spalla_tests::entrance::{Entrance, declare_entrances, issue_pass};
 use spalla_tests::{Device, Mesh, STEP_TIMEOUT, until};
 use std::collections::VecDeque;
 
@@ -249,6 +250,28 @@ async fn lists_have_pages_totals_and_filters() {
     }
     assert_eq!(api.get("/people?search=host&role=host").await.data()[0]["id"], "anna");
     assert_eq!(api.get("/visits?after=nowhere").await.status, 400);
+}
+
+#[tokio::test]
+async fn the_records_of_a_person_or_a_device_are_found_by_each_of_its_names() {
+    let mesh = Mesh::start(PROGRAM, &["hq"]).await;
+    let api = &mesh.nodes[0].api;
+    for (id, name) in [("ann@example.com", "Ann Lee"), ("wei-1", "Wang Wei"), ("wei-2", "Wang Wei")] {
+        api.declare(&format!("{{ kind: person, id: {id}, name: {name}, roles: [ host ] }}")).await;
+    }
+    api.log_in("ann@example.com").await;
+    let logins = declare_entrances(&mesh, &[0]).await;
+    Entrance::connect(api, &logins[0]).await.enter(&json!({ "token": issue_pass(api, "guest").await })).await;
+    let records = async |query: &str| api.get(&format!("/audit?limit=1&after=0&{query}")).await.data().clone();
+    for (by_id, by_name) in [
+        ("person=ann@example.com", "person=Ann%20Lee"),
+        ("person=ann@example.com", "person=Ann@Example.com"),
+        ("group=site:hq&device=hq/entrance", "group=site:hq&device=entrance"),
+    ] {
+        let expected = until("there is a record", async || Some(records(by_id).await).filter(|found| found[0].is_object())).await;
+        assert_eq!(records(by_name).await, expected, "{by_name}");
+    }
+    assert_eq!(api.get("/audit/export?person=Wang%20Wei").await.status, 400);
 }
 
 #[tokio::test]

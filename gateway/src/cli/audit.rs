@@ -44,7 +44,7 @@ pub struct TailArgs {
 pub struct ExportArgs {
     /// File to create. Its extension selects the format: .csv, .json or .xlsx.
     file: PathBuf,
-    /// Id of a person who did it or whom it concerns.
+    /// Id or whole name of a person who did it or whom it concerns.
     #[arg(long)]
     person: Option<String>,
     /// A device that reported it or that it concerns, SITE/NAME.

@@ -80,7 +80,7 @@ pub struct AuditQuery {
     pub subject: Option<String>,
     /// Who did it: `user:anna`, `device:hq/reader-1`, `node:2`.
     pub actor: Option<String>,
-    /// Id of a person who did it or whom it concerns.
+    /// Id or whole name of a person who did it or whom it concerns.
     pub person: Option<String>,
     /// A device that reported it or that it concerns, `site/name`.
     pub device: Option<String>,

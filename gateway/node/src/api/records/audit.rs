@@ -94,14 +94,37 @@ fn filter_of(app: &App, principal: &Principal, query: &AuditQuery) -> Result<Aud
         action_aliases: spalla_compat::audit::aliases(query.action.as_deref()),
         subject: query.subject.clone(),
         actor: query.actor.clone(),
-        person: query.person.clone(),
-        device: query.device.clone(),
+        person: query.person.as_deref().map(|text| person_id(app, text)).transpose()?,
+        device: query.device.as_deref().map(|text| device_id(app, text)).transpose()?,
         site: query.site.clone(),
         search: query.search.clone(),
         from: time("from", &query.from)?,
         until: time("until", &query.until)?,
         ..AuditFilter::default()
     })
+}
+
+fn person_id(app: &App, text: &str) -> Result<String, ApiError> {
+    let state = app.group.state().read();
+    if state.has_person(text) {
+        return Ok(text.to_owned());
+    }
+    let meant = state.all_people().filter(|person| *person.name == *text || person.id.eq_ignore_ascii_case(text));
+    only_id("person", text, meant.map(|person| person.id.to_string()).collect())
+}
+
+fn device_id(app: &App, text: &str) -> Result<String, ApiError> {
+    let state = app.group.state().read();
+    let meant = state.all_devices().filter(|device| device.id.name() == text);
+    only_id("device", text, meant.map(|device| device.id.to_string()).collect())
+}
+
+/// Records have ids, so a name would find nothing. A text that names nothing can be the id of a visitor, or of something that was deleted.
+fn only_id(field: &str, text: &str, mut ids: Vec<String>) -> Result<String, ApiError> {
+    if ids.len() > 1 {
+        return Err(ApiError::invalid(format!("`{field}` `{text}` has {} meanings; use the id", ids.len())));
+    }
+    Ok(ids.pop().unwrap_or_else(|| text.to_owned()))
 }
 
 async fn export(app: App, principal: Principal, ExportAudit { query }: ExportAudit) -> Result<Raw, ApiError> {
