@@ -40,7 +40,7 @@ pub async fn run(client: &Client, json: bool) -> Result<ExitCode> {
     outln!("leader {}  term {}  applied {}", cell(&data.leader), data.term, data.applied);
     let instances = &data.instances;
     outln!(
-        "instances: {} running, {} with an incident; {} started, {} completed, {} faulted, {} cancelled",
+        "instances: {} running, {} with an incident; {} started, {} completed, {} faulted, {} cancelled (in the mesh group)",
         instances.running,
         instances.incidents,
         instances.started,
@@ -49,7 +49,7 @@ pub async fn run(client: &Client, json: bool) -> Result<ExitCode> {
         instances.cancelled
     );
     outln!(
-        "devices: {} of {} online; {} open work items; {} pending effects",
+        "devices: {} of {} online; {} open work items; {} pending effects (both in the mesh group; buildings have their own)",
         data.devices.online,
         data.devices.known,
         data.work_items_open,
