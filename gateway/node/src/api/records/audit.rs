@@ -106,10 +106,10 @@ fn filter_of(app: &App, principal: &Principal, query: &AuditQuery) -> Result<Aud
 
 fn person_id(app: &App, text: &str) -> Result<String, ApiError> {
     let state = app.group.state().read();
-    if state.has_person(text) {
-        return Ok(text.to_owned());
+    if let Some(person) = state.find_person_by_id(text) {
+        return Ok(person.id.to_string());
     }
-    let meant = state.all_people().filter(|person| *person.name == *text || person.id.eq_ignore_ascii_case(text));
+    let meant = state.all_people().filter(|person| *person.name == *text);
     only_id("person", text, meant.map(|person| person.id.to_string()).collect())
 }
 
