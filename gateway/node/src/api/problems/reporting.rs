@@ -84,7 +84,7 @@ impl Reporter {
         self.raise(log, due).await;
     }
 
-    /// No withdrawn work item shows these ends. And the mails of a gateway whose cable was pulled can leave when it is back.
+    /// Without a work item, only a mail shows that a problem has ended. It also corrects an alarm that left after the cable was back.
     async fn mail_ends(&mut self, listed: &BTreeSet<String>) {
         let (lasting, ended) = std::mem::take(&mut self.mailed).into_iter().partition(|(key, _)| listed.contains(key));
         self.mailed = lasting;
