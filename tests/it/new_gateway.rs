@@ -168,13 +168,15 @@ async fn nothing_counts_as_confirmed_in_a_building_that_is_known_to_be_silent() 
     mesh.nodes[1].kill();
     let is_reported = async || (hq.try_get("/whoami").await?.data()["outages"]["buildings"] == json!(["plant"])).then_some(());
     until("hq reports the outage", is_reported).await;
+    // The first unanswered check already warns. A gateway counts as silent once the leader has missed it for five seconds.
+    let is_silent = async || (hq.try_get("/devices").await?.data()[0]["is_gateway_silent"] == true).then_some(());
+    until("hq knows that the gateway is silent", is_silent).await;
     assert_eq!(hq.get("/whoami").await.data()["door_modes"][0]["is_stale"], true);
     let unconfirmed = hq.get("/door-modes/plant?only=unconfirmed").await;
     assert!(unconfirmed.is_stale() && unconfirmed.data()["total"] == 1, "{}", unconfirmed.text);
     assert!(hq.get("/muster/plant").await.is_stale());
     for (path, pointer, expected) in [
         ("/devices", "/totals/online", json!(0)),
-        ("/devices", "/data/0/is_gateway_silent", json!(true)),
         ("/devices/plant/entrance", "/data/online", json!(false)),
         ("/search?text=entrance", "/data/devices/0/online", json!(false)),
         ("/overview", "/data/buildings/plant/devices_online", json!(0)),
