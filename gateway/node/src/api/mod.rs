@@ -57,9 +57,25 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tower::ServiceExt;
 
-/// Dependencies of the request handlers.
+/// Dependencies of the request handlers. A pointer, because a router keeps several copies for each route, and makes more for each request.
 #[derive(Clone)]
-pub struct App {
+pub struct App(Arc<Services>);
+
+impl From<Services> for App {
+    fn from(services: Services) -> Self {
+        Self(Arc::new(services))
+    }
+}
+
+impl std::ops::Deref for App {
+    type Target = Services;
+
+    fn deref(&self) -> &Services {
+        &self.0
+    }
+}
+
+pub struct Services {
     pub config: Arc<Config>,
     /// The mesh group.
     pub group: GroupRef,

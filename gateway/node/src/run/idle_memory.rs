@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 const INTERVAL: Duration = Duration::from_secs(2);
-/// Large enough for a page of its own. It is never written to.
-const BLOCK_LEN: usize = 8 << 20;
+/// Just large enough for a page of its own. The allocator never returns the place of this block, which is in use whenever it looks.
+const BLOCK_LEN: usize = 576 << 10;
 
 /// Runs until dropped.
 pub async fn return_freed_memory() {

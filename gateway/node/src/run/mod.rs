@@ -336,7 +336,7 @@ async fn serve(
     let scheduled = ScheduledBackups { config: config.clone(), members: members.clone(), history: history.clone(), turn: backups.clone() };
     tasks.spawn("scheduled backups", scheduled.run());
     let webhooks = Webhooks::new(ingress.clone(), SecretFolder::new(config.secrets.folder.clone()), events_per_day);
-    let app = api::App {
+    let app = api::App::from(api::Services {
         files,
         printers,
         passage_cache: Arc::default(),
@@ -371,7 +371,7 @@ async fn serve(
         problems,
         observations: Arc::default(),
         started: Instant::now(),
-    };
+    });
     let routes = api::router(app.clone(), interface.pages);
     tasks.spawn("forwarded roll call links", api::access::muster_links::serve_forwarded(app.clone()));
     tasks.spawn("problems", api::problems::watch_problems(app.clone(), work_item_mail));
