@@ -8,6 +8,7 @@
 //! reported.
 
 mod outcome;
+mod site_report;
 
 use super::context::ExecutorContext;
 use crate::devices::commands::acks::AckWaiter;
@@ -15,6 +16,7 @@ use crate::devices::telemetry::{Quality, Telemetry};
 use crate::ingress::log_offset::offset_between;
 use crate::reported_lockdowns::knows_lockdowns;
 use outcome::{confirm_by_sensor, delivered_outcome, delivery_failed, done_outcome, outcome_of_ack, unconfirmed_outcome, unknown_outcome};
+use site_report::SiteReport;
 use spalla_broker::clock::wall_now;
 use spalla_consensus::ProposeError;
 use spalla_drivers::{Delivery, Link, NotSent, Outgoing};
@@ -41,8 +43,6 @@ const DELIVERY_RETRY_DELAY: Duration = Duration::from_millis(50);
 /// How long the link may take to report an expired command. Shorter than the margin that executors keep before the deadline.
 const LINK_GRACE: Duration = Duration::from_millis(30);
 const PROPOSE_RETRY_DELAY: Duration = Duration::from_millis(50);
-/// How long an outcome waits until the group of the site has recorded the command.
-const SITE_REPORT_TIME_MAX: Duration = Duration::from_secs(1);
 
 /// One device command that is being executed.
 struct RunningCommand<'a> {
@@ -143,6 +143,7 @@ async fn run(context: &ExecutorContext, outgoing: RunningCommand<'_>) -> Option<
         EffectClass::Opening => run_opening(context, outgoing, acks).await,
         EffectClass::Securing | EffectClass::Neutral => {
             let precaution = precaution(context, &outgoing);
+            let site_report = SiteReport::new(context, outgoing.effect);
             let mut outcome = match precaution {
                 Some(Precaution::Withheld) => done_outcome("done", Value::from("not sent, because it could end a lockdown"), None),
                 Some(Precaution::FoundShut) | None => run_repeatable(context, &outgoing, acks).await,
@@ -150,7 +151,7 @@ async fn run(context: &ExecutorContext, outgoing: RunningCommand<'_>) -> Option<
             if let Some(precaution) = precaution {
                 outcome = precaution.note_in(outcome);
             }
-            report_to_site(context, outgoing.effect).await;
+            site_report.send().await;
             Some(outcome)
         }
     };
@@ -207,21 +208,6 @@ fn group_conflict(context: &ExecutorContext, effect: &Effect) -> Option<Problem>
     let issued_at = offset_between(&context.group, &other_group).convert(effect.issued_at);
     let reason = with_other_group(context, effect, |intent, other| intent.conflict_with(other, issued_at))??;
     Some(Problem::spalla("refused", 409, reason))
-}
-
-/// Tells the group of the site that a command of the mesh group may have taken a door out of its mode.
-async fn report_to_site(context: &ExecutorContext, effect: &Effect) {
-    let report = with_other_group(context, effect, CommandIntent::report_to).flatten();
-    let Some((site, report)) = report.and_then(|report| Some((context.other_group_of(&report.door)?, report))) else { return };
-    let command = Command::DoorReports { node: context.options.node, reports: vec![report] };
-    let propose = async {
-        while site.propose(command.clone()).await.is_err() {
-            tokio::time::sleep(PROPOSE_RETRY_DELAY).await;
-        }
-    };
-    if tokio::time::timeout(SITE_REPORT_TIME_MAX, propose).await.is_err() {
-        tracing::warn!(effect = %effect.id, "cannot tell the site that a command may have ended the mode of a door; check the door");
-    }
 }
 
 /// Whether either group holds the door of a momentary opening open.
@@ -297,8 +283,9 @@ async fn run_opening(context: &ExecutorContext, mut outgoing: RunningCommand<'_>
             // The link reports expiry at `until`, and only the link knows whether anything was sent.
             let until = outgoing.answer_until + LINK_GRACE;
             acks.mark_sent();
+            let site_report = SiteReport::new(context, outgoing.effect);
             let sent = send_and_wait(&outgoing, &mut acks, &mut progress, send_opening(context, &outgoing), until).await;
-            report_to_site(context, outgoing.effect).await;
+            site_report.send().await;
             Some(match sent {
                 SendResult::Answered(ack) => outcome_of_ack(context, &outgoing, ack).await,
                 SendResult::Delivered => delivered_outcome(context, &outgoing).await,

@@ -7,8 +7,10 @@ use crate::ingress::Ingress;
 use serde_json::json;
 use spalla_engine::State;
 use spalla_engine::state::credential::{Credential, Grant};
+use spalla_engine::state::door_mode::{DoorMode, DoorStatus, Observation};
 use spalla_engine::state::interlock::ContactReport;
 use spalla_engine::state::{MeshMirror, identity};
+use spalla_shared::device::CommandSpec;
 use spalla_shared::id::GroupId;
 
 const HOUR_MS: u64 = 3_600_000;
@@ -166,5 +168,41 @@ async fn after_the_offline_lease_a_pass_opens_only_once_the_replica_has_caught_u
         *mesh.is_behind.lock() = is_behind;
         building.present("e1", &mesh.change(issue_pass)).await;
         assert_eq!(site.state().read().effects.len(), usize::from(opens), "{hours_offline} h, behind: {is_behind}");
+    }
+}
+
+#[tokio::test]
+async fn a_site_without_a_leader_learns_later_that_the_mesh_has_ended_the_lockdown_of_a_door() {
+    // The door never confirms, so a command that waits for `done` is still running when it is withdrawn.
+    for ack_stage in [AckStage::Delivered, AckStage::Done] {
+        let building = Building::new([1, 1]);
+        for group in &building.groups {
+            group.change(|state| {
+                state.semantics = spalla_shared::semantics::DOORS;
+                let commands = &mut Arc::make_mut(state.profiles.get_mut("test").unwrap()).capabilities[0].commands;
+                let securing = CommandSpec { class: EffectClass::Securing, ..commands["blink"].clone() };
+                commands.extend(["lockdown", "resume"].map(|name| (name.into(), securing.clone())));
+            });
+        }
+        let [mesh, site] = &building.groups;
+        site.change(|state| state.door_modes.doors.insert(door(), DoorStatus::new(DoorMode::LockedDown)));
+        *site.failing.lock() = Some(ProposeError::NoQuorum("site:hq".into()));
+        let resume = Request::DeviceCommand { device: door(), command: "resume".into(), args: no_args(), ack_stage };
+        let effect = mesh.open_effect(EffectClass::Securing, 600_000, resume);
+        let ((broker, mut messages), secrets, mut tasks) = (FakeBroker::new(), SecretFolder::default(), Tasks::default());
+        tasks.spawn("dispatcher", dispatcher(mesh, &building.hub, broker, secrets.clone(), connections(secrets), None).run());
+        messages.recv().await.expect("the door gets the command");
+        if ack_stage == AckStage::Delivered {
+            outcome_of(mesh, effect).await;
+        } else {
+            mesh.change(|state| state.effects.remove(&effect));
+        }
+
+        *site.failing.lock() = None;
+        let observed = |command: &Command| match command {
+            Command::DoorReports { reports, .. } => reports[0].observed,
+            _ => None,
+        };
+        assert_eq!(site.logged(observed).await.1, Observation::HeldByMesh, "{ack_stage:?}");
     }
 }
