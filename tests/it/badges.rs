@@ -119,8 +119,8 @@ async fn a_card_from_a_spreadsheet_opens_by_a_rule_is_lost_and_replaced() {
 
     let olga = Browser::log_in(&hq.api, "olga").await;
     let (anna, give) = ("/people/anna%40example.com", "/people/anna%40example.com/badges");
-    let page = olga.page(anna).await;
-    assert!(page.contains("123-4567") && page.contains("Lost") && page.contains("Read a card"), "{page}");
+    let page = until("the mesh has the lost badge", async || Some(olga.page(anna).await).filter(|page| page.contains("Lost"))).await;
+    assert!(page.contains("123-4567") && page.contains("Read a card"), "{page}");
     for (data, expected) in [
         (json!({ "bits": "2F623AC", "length": 26 }), "The parity of the card is wrong"),
         (json!({ "card": "8065496" }), "Ben Berg has this number"),
@@ -230,8 +230,9 @@ async fn a_pin_works_in_a_cut_off_building_after_a_restart_and_is_stored_nowhere
     mesh.nodes[0].kill();
     mesh.nodes[0].start();
     let hq = &mesh.nodes[0];
-    until("the gateway of hq responds", async || hq.api.try_get("/status").await.map(drop)).await;
+    until("hq can open doors", async || (hq.api.send(hq.api.anonymous("GET", "/readyz/doors")).await?.status == 200).then_some(())).await;
     let mut entrance = Entrance::connect(logins).await;
+    wait_device_online(hq, "site:hq", &entrance.logins.1).await;
     assert_eq!(entrance.present(hq, &with_pin(PIN)).await, "granted");
     entrance.opens_for("123-4567").await;
     assert_eq!(entrance.present(hq, &[json!({ "pin": PIN })]).await, "card-first");

@@ -3,7 +3,7 @@
 use super::Browser;
 use super::emergencies::{connect, wait_for};
 use crate::PROGRAM;
-use crate::isolated_site::access_decisions;
+use crate::isolated_site::{access_decisions, wait_mirrored};
 use serde_json::json;
 use spalla_systems::mail::ServerInFile;
 use spalla_tests::entrance::{Entrance, declare_entrances};
@@ -69,7 +69,9 @@ do: [ { lock: { run: { workflow: { namespace: spalla, name: lockdown, version: l
 async fn a_building_without_the_mesh_takes_requests_and_a_lost_badge_stays_lost() {
     let mut mesh = Mesh::start(PROGRAM, &["hq", "clinic"]).await;
     let logins = declare_entrances(&mesh, &[0, 1]).await;
+    super::wait_for_default_flows(&mesh.nodes[0].api).await;
     mesh.nodes[0].api.declare(REQUESTS).await;
+    wait_mirrored(&mesh, "clinic", &[1]).await;
     let card = json!({ "card": "1001" });
     let mut entrance = Entrance::connect(&mesh.nodes[1].api, &logins[1]).await;
     entrance.enter(&card).await;
@@ -102,6 +104,7 @@ async fn a_building_without_the_mesh_takes_requests_and_a_lost_badge_stays_lost(
     mesh.wait_ready().await;
     let hq = &mesh.nodes[0].api;
     until("the mesh has the lost badge", async || hq.try_get("/people/anna/badges").await?.text.contains("lost").then_some(())).await;
+    wait_mirrored(&mesh, "hq", &[0]).await;
     let at_hq = Entrance::connect(hq, &logins[0]).await;
     assert_eq!([present(&mesh, 0, &at_hq).await, present(&mesh, 1, &entrance).await], ["badge-lost"; 2]);
 

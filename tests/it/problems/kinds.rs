@@ -252,11 +252,12 @@ impl Installation {
             self.skipped_s += SKIPPED_S;
             self.machine.set_skipped_s(self.skipped_s);
             tokio::time::sleep(ROUND_TIME).await;
-            if self.list().await.iter().all(is_reported) {
+            let listed = self.list().await;
+            if listed.iter().all(is_reported) && kinds.iter().all(|kind| listed.iter().any(|problem| problem.kind == *kind)) {
                 return;
             }
         }
-        panic!("a serious problem has no work item: {:?}\n{}", self.list().await, self.mesh.nodes[0].log());
+        panic!("a problem is missing, or a serious one has no work item: {:?}\n{}", self.list().await, self.mesh.nodes[0].log());
     }
 
     async fn expect_reports(&self, problem: &Problem) {
