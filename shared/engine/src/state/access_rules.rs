@@ -1,5 +1,6 @@
 //! Access rules with the schedules, calendars and groups that they name, and their index. `doors::rules` decides with them.
 
+use super::shared_map::SharedMap;
 use serde::{Deserialize, Serialize};
 use spalla_shared::id::{AreaName, DeviceId, PersonId};
 use spalla_shared::resource::{AccessGroup, AccessRule, Area, HolidayCalendar, Person, Schedule};
@@ -9,7 +10,7 @@ use std::sync::Arc;
 /// Each by name.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct AccessRules {
-    pub rules: BTreeMap<Arc<str>, Arc<AccessRule>>,
+    pub rules: SharedMap<Arc<str>, Arc<AccessRule>>,
     pub schedules: BTreeMap<Arc<str>, Arc<Schedule>>,
     pub calendars: BTreeMap<Arc<str>, Arc<HolidayCalendar>>,
     pub groups: BTreeMap<Arc<str>, AccessGroup>,
@@ -26,8 +27,8 @@ pub struct MembersChange {
 /// Finds the rules of a person and the areas of a door. Empty while there is no rule.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RuleIndex {
-    rules: BTreeMap<Who, BTreeSet<Arc<str>>>,
-    areas: BTreeMap<DeviceId, BTreeSet<AreaName>>,
+    rules: SharedMap<Who, BTreeSet<Arc<str>>>,
+    areas: SharedMap<DeviceId, BTreeSet<AreaName>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -109,12 +110,12 @@ impl RuleIndex {
             old.doors.iter().for_each(|door| remove(&mut self.areas, door, &old.name));
         }
         if let Some(new) = new.filter(|_| !self.rules.is_empty()) {
-            new.doors.iter().for_each(|door| _ = self.areas.entry(door.clone()).or_default().insert(new.name.clone()));
+            new.doors.iter().for_each(|door| _ = self.areas.get_or_insert_with(door.clone(), BTreeSet::new).insert(new.name.clone()));
         }
     }
 
     fn add_rule(&mut self, rule: &AccessRule) {
-        keys(rule).for_each(|who| _ = self.rules.entry(who).or_default().insert(rule.name.clone()));
+        keys(rule).for_each(|who| _ = self.rules.get_or_insert_with(who, BTreeSet::new).insert(rule.name.clone()));
     }
 }
 
@@ -124,7 +125,7 @@ fn keys(rule: &AccessRule) -> impl Iterator<Item = Who> {
     rule.everybody.then_some(Who::Everybody).into_iter().chain(named).chain(departments)
 }
 
-fn remove<K: Ord, N: Ord>(all: &mut BTreeMap<K, BTreeSet<N>>, key: &K, name: &N) {
+fn remove<K: Clone + Ord, N: Clone + Ord>(all: &mut SharedMap<K, BTreeSet<N>>, key: &K, name: &N) {
     if let Some(names) = all.get_mut(key) {
         names.remove(name);
         if names.is_empty() {

@@ -177,7 +177,7 @@ pub struct State {
     pub(crate) index: Index,
     pub profiles: BTreeMap<Arc<str>, Arc<Profile>>,
     pub devices: SharedMap<DeviceId, DeviceState>,
-    pub areas: BTreeMap<AreaName, Area>,
+    pub areas: SharedMap<AreaName, Area>,
     pub people: DeclaredPeople,
     /// The sources of the fields of people, and who has left.
     #[serde(default, skip_serializing_if = "Provenance::is_empty")]
@@ -445,7 +445,7 @@ impl State {
             index: Index::default(),
             profiles: BTreeMap::new(),
             devices: SharedMap::new(),
-            areas: BTreeMap::new(),
+            areas: SharedMap::new(),
             people: DeclaredPeople::default(),
             provenance: Provenance::default(),
             access_rules: AccessRules::default(),

@@ -1,7 +1,7 @@
 //! Areas: doors that are granted together. Each site gets the area with its own doors.
 
 use super::device::{can_open, check_interlocked_door};
-use super::{AfterDeploy, Deployable, Kind, Mirror, Permission, Placement, Stage, replace};
+use super::{AfterDeploy, Deployable, Kind, Mirror, Permission, Placement, Stage};
 use crate::core::context::ApplyContext;
 use crate::core::permission::Place;
 use crate::declare::flow_text::any_text;
@@ -51,7 +51,7 @@ impl Deployable for Area {
     fn declare(&self, context: &mut ApplyContext, _: &Actor) -> bool {
         context.state.index.rules.replace_area(context.state.areas.get(&self.name), Some(self));
         presence::confirm_new_rule(context.state, self);
-        let changed = replace(&mut context.state.areas, &self.name, self.clone());
+        let changed = context.state.areas.insert(self.name.clone(), self.clone()).as_ref() != Some(self);
         presence::remove_stale_areas(context.state);
         changed
     }
