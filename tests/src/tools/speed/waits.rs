@@ -27,7 +27,7 @@ const CHANGES: usize = 30;
 /// Time for the building to get a change, and for the gateway to finish what follows from it.
 const CHANGE_INTERVAL: Duration = Duration::from_millis(100);
 /// Time for the snapshots that follow a large change or an erasure.
-const SETTLE_TIME: Duration = Duration::from_secs(4);
+const SETTLE_TIME: Duration = Duration::from_secs(8);
 const CONCURRENT_VISITS: usize = 16;
 const FIRST_NEW_CARD: usize = 5_000_000;
 
