@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 const INTERVAL: Duration = Duration::from_secs(2);
-/// Just large enough for a page of its own. The allocator never returns the place of this block, which is in use whenever it looks.
+/// Just large enough for a page of its own. A larger block would cover freed memory, which the allocator then cannot return.
 const BLOCK_LEN: usize = 576 << 10;
 
 /// Runs until dropped.
