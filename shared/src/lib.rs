@@ -16,6 +16,7 @@ pub mod erasure;
 pub mod error_code;
 pub mod event;
 pub mod expression;
+pub mod field;
 pub mod flow;
 pub mod freshness;
 pub mod health;
