@@ -10,6 +10,7 @@ pub mod lists;
 pub mod openapi;
 pub mod operation;
 mod permission;
+pub mod phone;
 pub mod stored_sentences;
 mod time;
 

@@ -4,15 +4,17 @@
 //! Each message costs money, so one that may have been accepted is not sent through the same connection again.
 
 use super::connection::Connections;
+use spalla_api::phone;
 use spalla_broker::clock::wall_now;
 use spalla_engine::State;
 use spalla_shared::connector::Failure::{Means, Unreadable};
 use spalla_shared::connector::{CallContext, CompiledConnector, Connection, Idempotency, Meaning, SEND};
+use spalla_shared::field::{Field, FieldType, Locale};
 use spalla_shared::outside_text::unmark;
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 use spalla_systems::http::ExchangeError;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -158,7 +160,7 @@ impl Channel {
         let parameters = self.connection.parameters(connector);
         let [mut to, text] = [address, text].map(|text| unmark(text).unwrap_or_else(|| text.to_owned()));
         if *self.reaches == *PHONE {
-            let number = international(&to, parameters.get(COUNTRY_CODE).and_then(Value::as_str));
+            let number = phone_number(&to, parameters.get(COUNTRY_CODE).and_then(Value::as_str));
             to = number.ok_or_else(|| Reason::BadNumber.because("write the number with its country, as +49 151 12345678"))?;
         }
         let len_max = connector.operations.get(SEND).and_then(|send| send.with.get("properties")?.get("text")?.get("maxLength")?.as_i64());
@@ -198,27 +200,21 @@ pub fn is_phone_number(text: &str) -> bool {
         && !text.contains(|letter: char| letter.is_alphabetic() || "@,;#*".contains(letter))
 }
 
-/// E.164. `None` rather than a guess, which could send a pass to a stranger.
-fn international(number: &str, country_code: Option<&str>) -> Option<String> {
-    let plain = number.replace("(0)", "");
-    // After a country, the 0 of an area code is not dialled, except in Italy.
-    let plain = if plain.starts_with('+') && !plain.starts_with("+39") { plain.replace("(0", "(") } else { plain };
-    let typed: String = plain.chars().filter(|letter| letter.is_ascii_digit() || *letter == '+').collect();
-    let digits = match typed.strip_prefix('+').or_else(|| typed.strip_prefix("00")) {
-        Some(digits) => digits.to_owned(),
-        None => match (country_code?.trim().trim_start_matches(['+', '0']), typed.len()) {
-            ("", _) => return None,
-            ("1", 11) if typed.starts_with('1') => typed,
-            (country, _) if typed.starts_with('0') => format!("{country}{}", &typed[1..]),
-            // A longer one may already begin with a country.
-            (country, ..=10) => format!("{country}{typed}"),
-            // A Brazilian mobile number with its area code.
-            (country @ "55", 11) if number.starts_with('(') => format!("{country}{typed}"),
-            _ => return None,
-        },
+/// The values of the parameter `country_code` of the channels to phones.
+pub fn country_codes(state: &State) -> BTreeSet<String> {
+    let country = |connection: &Arc<Connection>| {
+        let connector = state.connector(&connection.connector).filter(|connector| connector.reaches.as_deref() == Some(PHONE))?;
+        let parameters = connection.parameters(connector);
+        Some(parameters.get(COUNTRY_CODE)?.as_str()?.trim().trim_start_matches(['+', '0']).to_owned())
     };
-    let is_valid = (8..=15).contains(&digits.len()) && !digits.starts_with('0') && digits.bytes().all(|byte| byte.is_ascii_digit());
-    (is_valid && is_phone_number(number)).then(|| format!("+{digits}"))
+    state.all_connections().filter_map(country).collect()
+}
+
+/// The number in E.164, as a field of the type phone reads it.
+pub fn phone_number(text: &str, country: Option<&str>) -> Option<String> {
+    let locale = Locale { country, phone: Some(phone::to_e164), ..Locale::plain() };
+    let number = Field::new(PHONE, FieldType::Phone).parse(&Value::from(text), &locale).ok()?;
+    number.as_str().map(str::to_owned)
 }
 
 /// At most `len_max` characters. A link at the end stays whole if it fits.
@@ -236,24 +232,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_number_is_completed_but_never_guessed() {
-        for (number, country, expected) in [
-            ("+49 (0) 151 / 123-45678", None, Some("+4915112345678")),
-            ("0044 7700 900123", Some("49"), Some("+447700900123")),
-            ("0151 12345678", Some("+49"), Some("+4915112345678")),
-            ("(212) 555-0123", Some("1"), Some("+12125550123")),
-            ("1-212-555-0123", Some("1"), Some("+12125550123")),
-            ("91234 56789", Some("91"), Some("+919123456789")),
-            ("(11) 98765-4321", Some("+55"), Some("+5511987654321")),
-            ("+55 (011) 98765-4321", None, Some("+5511987654321")),
-            ("+39 (06) 1234 5678", None, Some("+390612345678")),
-            ("0151 12345678", None, None),
-            ("447700900123", Some("49"), None),
-            ("+1 212 555 0123 ext. 4", None, None),
-            ("+49 151 +49 152", None, None),
-            ("4711", Some("49"), None),
-        ] {
-            assert_eq!(international(number, country).as_deref(), expected, "{number}");
+    fn a_message_goes_to_one_whole_number() {
+        assert_eq!(phone_number("０１５１\u{a0}12345678", Some("49")).as_deref(), Some("+4915112345678"));
+        for text in ["+1 212 555 0123 ext. 4", "+49 151 +49 152", "0151 12345678, 0152 1", ""] {
+            assert_eq!(phone_number(text, Some("49")), None, "{text}");
         }
     }
 
