@@ -3,6 +3,7 @@
 //! Supported keywords: type, enum, const, required, properties, additionalProperties, items, min/maxItems, uniqueItems, min/maxLength,
 //! pattern, format (date-time, duration, email, uri, local-date-time), minimum, maximum, exclusiveMinimum, exclusiveMaximum, allOf, anyOf, oneOf, not.
 //! Annotations (title, description, default, examples, $comment, $schema) are ignored. [`check`] rejects any other keyword.
+//! Flows can also use the formats of fields, `field::FORMATS`.
 
 mod example;
 
@@ -10,6 +11,7 @@ pub use example::example_input;
 
 mod keywords;
 
+use crate::field::FieldType;
 use crate::json_pointer::join;
 use crate::suggest;
 use crate::time::{Timestamp, parse_duration_ms};
@@ -80,6 +82,13 @@ pub fn check(schema: &Value) -> Result<(), Vec<Violation>> {
     violations.result()
 }
 
+/// As [`check`], for a schema that may also have the formats of fields.
+pub fn check_with_fields(schema: &Value) -> Result<(), Vec<Violation>> {
+    let mut violations = Violations { allows_fields: true, ..Violations::default() };
+    keywords::check_node(schema, "", 0, &mut violations);
+    violations.result()
+}
+
 /// Validates `data` against `schema`. The schema must have passed [`check`]; unsupported keywords are ignored here.
 pub fn validate(schema: &Value, data: &Value) -> Result<(), Vec<Violation>> {
     validate_keeping(schema, data, 0)
@@ -104,6 +113,8 @@ fn validate_keeping(schema: &Value, data: &Value, kept_if_too_large: usize) -> R
 #[derive(Default)]
 struct Violations {
     list: Vec<Violation>,
+    /// For the check of a schema: the formats of fields are no violation.
+    allows_fields: bool,
 }
 
 impl Violations {
@@ -149,6 +160,12 @@ fn validate_node(schema: &Value, data: &Value, at: &str, depth: usize, steps: &m
         && expected != data
     {
         violations.add(at, format!("must be {expected}"));
+    }
+    if let Some(kind) = FieldType::of_format(schema)
+        && !data.is_null()
+        && let Some(mismatch) = kind.explain_mismatch(data)
+    {
+        violations.add(at, mismatch);
     }
     match data {
         Value::Object(_) => validate_object(schema, data, at, depth, steps, violations),

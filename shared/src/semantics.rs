@@ -9,7 +9,7 @@
 //! | 1 | the baseline: every log starts with it |
 //! | 2 | the function `visit.update`, which records visits; roll calls; exports in the audit trail; [`EMERGENCIES`] outrank a lockdown; revoked signing keys; policies, and certificates of people; logins of machines without a browser, and with an identity provider; passkeys; connectors, connections and feeds; floor plans, and cameras of doors; skipped log entries; limits of deduplication keys for each kind; deletion of all kinds of resources; the permission `passes`; meshes with more than 64 gateways |
 //! | 3 | settings of flows, `$settings` and `$site`; [`JOURNEYS`] and the watch list; the organisation, addresses of sites, and encrypted secrets; removed flows of the library are remembered longest; [`DEVICE_SELECTION`]; [`STAGED_DEPLOYS`]; [`STORED_FILES`] |
-//! | 4 | [`PLANS`]; [`TIME_OF_DAY`]; [`PASSAGES`]; [`BUTTONS`]; [`BUILDING_WORK`]; the key `spalla/effects` of flows; a recovery skips the item numbers of all sites; stubs of ended visits; the identity of names; the cases of an erasure |
+//! | 4 | [`PLANS`]; [`TIME_OF_DAY`]; [`PASSAGES`]; [`FIELDS`]; [`BUTTONS`]; [`BUILDING_WORK`]; the key `spalla/effects` of flows; a recovery skips the item numbers of all sites; stubs of ended visits; the identity of names; the cases of an erasure |
 //!
 //! Version 1 is that of the last build without policies, `tests/baseline/1/COMMIT`. Version 2 is that of release 0.1.0,
 //! `tests/baseline/2/COMMIT`. Version 3 is that of release 0.2.0, `tests/baseline/3/COMMIT`. None of them ever changes again. A newer
@@ -87,6 +87,8 @@ pub const PASSAGES: u32 = 4;
 pub const TIME_OF_DAY: u32 = 4;
 /// The command `ForwardEvent`, with which a site group can take an event before the mesh group.
 pub const SITE_FIRST: u32 = 4;
+/// Schemas of flows have the formats of fields; the state keeps the files that fields name.
+pub const FIELDS: u32 = 4;
 /// The command `DeclineVersion`.
 pub const DECLINED_VERSIONS: u32 = 4;
 /// The command `Press`: the buttons for doors act whatever flows are deployed.

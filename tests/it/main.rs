@@ -28,6 +28,7 @@ mod erased_names;
 mod erasure;
 mod failover;
 mod feeds;
+mod fields;
 mod fire;
 mod flood;
 mod flow_starts;

@@ -2,7 +2,7 @@
 
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 use spalla_api::ErrorCode;
 
 /// A refusal of the API.
@@ -25,9 +25,12 @@ impl ApiRefusal {
         self.details.get("sites_elsewhere")
     }
 
-    /// For the macro `problem` of the templates, which adds a link to the manual.
+    /// For the macro `problem` of the templates, which adds a link to the manual. `fields` has the reason for each refused field by its
+    /// path; `parts/form.html` finds them in the variable `problem` of its page.
     pub fn problem(&self) -> Value {
-        json!({ "message": self.message, "code": self.code.name() })
+        let refused = self.details["fields"].as_array().into_iter().flatten().filter(|one| one["reason"] != "unknown");
+        let fields: Map<_, _> = refused.filter_map(|one| Some((one["field"].as_str()?.to_owned(), one["reason"].clone()))).collect();
+        json!({ "message": self.message, "code": self.code.name(), "fields": fields })
     }
 }
 

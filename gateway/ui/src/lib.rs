@@ -46,7 +46,7 @@ mod flow_start;
 mod flow_text;
 mod flows;
 mod form_responses;
-mod forms;
+pub mod forms;
 mod guest;
 pub mod help;
 mod kiosk;
@@ -149,6 +149,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(floors::routes())
         .merge(flows::routes())
         .merge(flow_start::routes())
+        .merge(forms::routes())
         .merge(guest::routes())
         .merge(help::routes(help::Server::Gateway))
         .merge(kiosk::routes())

@@ -17,6 +17,7 @@ use spalla_api::flows::GroupQuery;
 use spalla_api::flows::instance_start::{NewInstance, StartInstance};
 use spalla_api::flows::instances::{InstanceOperation, OperateInstance};
 use spalla_api::flows::requests::{ListRequestForms, ListRequests, RequestForm, RequestQuery, ShowMilestones};
+use spalla_shared::field::without_formats;
 use spalla_shared::id::InstanceId;
 use spalla_shared::schema::{self, ViolationKind};
 use spalla_shared::value::Value as FlowValue;
@@ -107,7 +108,7 @@ async fn start(client: Client, Query(wanted): Query<Wanted>, Form(typed): Form<T
         }
         Err(refusal) if refusal.status == 401 => Err(refusal.into()),
         Err(refusal) => {
-            let is_in_form = |refused: &RefusedField| input_schema(&form)["properties"].get(&refused.field).is_some();
+            let is_in_form = |refused: &RefusedField| forms::path_of(input_schema(&form), &format!("/{}", refused.field)).is_some();
             let refused = RefusedField::deserialize(&refusal.details).ok().filter(is_in_form);
             let problem = refused.is_none().then(|| refusal.problem());
             form_page(&client, &form, &typed, refused, problem).await
@@ -120,7 +121,8 @@ fn first_mistake(form: &Value, input: &Value) -> Option<RefusedField> {
     if let Some(field) = forms::first_missing(form, input) {
         return Some(RefusedField::new(field.as_str(), "missing"));
     }
-    let violations = schema::validate(&FlowValue::from(form), &FlowValue::from(input)).err().unwrap_or_default();
+    // The API parses the fields with a format, and names the one that it refuses.
+    let violations = schema::validate(&without_formats(&FlowValue::from(form)), &FlowValue::from(input)).err().unwrap_or_default();
     let mut wrong = violations.iter().filter(|violation| violation.kind != ViolationKind::MissingKey);
     let field = wrong.find_map(|violation| forms::path_of(form, &violation.pointer));
     let at = |field: &str| input[field].as_str()?.parse::<jiff::Timestamp>().ok();

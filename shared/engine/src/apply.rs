@@ -220,6 +220,8 @@ fn start_instance(
         policy_history: policy::history_of_start(interpreter.context.state, on_behalf_of),
     };
     let instance = interpreter.start_instance(new)?;
+    let with_starter = Value::array(vec![input.clone(), Value::from(by.as_str())]);
+    crate::core::attachments::keep_for_instance(interpreter.context, &with_starter, &instance);
     if let Some(key) = key {
         dedupe::insert(interpreter.context, key, Some(instance.clone()));
     }

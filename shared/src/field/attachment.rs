@@ -5,8 +5,8 @@ use super::{FieldType, Reason};
 use crate::value::Value;
 use std::sync::Arc;
 
-/// Bytes of one file. Every gateway that serves its building keeps a copy.
-pub const FILE_LEN_MAX: usize = 8 << 20;
+/// Bytes of one file: as many as the body of a request.
+pub const FILE_LEN_MAX: usize = 4 << 20;
 /// The media types of photos and signatures. None of them can contain a script.
 pub const PICTURE_TYPES: [&str; 3] = ["image/jpeg", "image/png", "image/webp"];
 /// Bytes of a name or a media type, as file systems allow for a name.

@@ -2,6 +2,7 @@
 //!
 //! This module knows the form of each value. Whether the door or role that a value names exists is checked by `validation::settings`.
 
+use crate::field::{Field, FieldType, Locale};
 use crate::schema;
 use crate::suggest;
 use crate::value::Value;
@@ -157,9 +158,15 @@ impl Setting {
             return Value::Null;
         }
         if !self.is_list {
-            return self.kind.parse(text);
+            return self.parse_item(text);
         }
-        Value::array(text.split([',', '\n']).filter(|item| !item.trim().is_empty()).map(|item| self.kind.parse(item)).collect())
+        Value::array(text.split([',', '\n']).filter(|item| !item.trim().is_empty()).map(|item| self.parse_item(item)).collect())
+    }
+
+    fn parse_item(&self, text: &str) -> Value {
+        let kind = FieldType::of_format(self.schema.get("items").unwrap_or(&self.schema));
+        let parsed = kind.and_then(|kind| Field::new(&self.name, kind).parse(&Value::from(text), &Locale::plain()).ok());
+        parsed.unwrap_or_else(|| self.kind.parse(text))
     }
 
     /// Checks the form of a value. Null, which means no value, is always valid.

@@ -1,5 +1,6 @@
 //! Generates data that matches a schema.
 
+use crate::field::{Attachment, FieldType};
 use crate::time::Timestamp;
 use crate::value::Value;
 
@@ -22,6 +23,9 @@ fn sample(schema: &Value, depth: u32, last: &mut Timestamp) -> Value {
     let first = |key: &str| schema.get(key).and_then(Value::as_array).and_then(|items| items.first());
     if let Some(value) = first("enum").or_else(|| first("examples")) {
         return value.clone();
+    }
+    if let Some(kind) = FieldType::of_format(schema) {
+        return sample_of_field(kind, last);
     }
     if depth >= DEPTH_MAX {
         return Value::Null;
@@ -67,5 +71,22 @@ fn sample(schema: &Value, depth: u32, last: &mut Timestamp) -> Value {
         }
         "boolean" => Value::Bool(true),
         _ => Value::Null,
+    }
+}
+
+fn sample_of_field(kind: FieldType, last: &mut Timestamp) -> Value {
+    let mut next_time = || {
+        *last = last.plus(3_600_000);
+        last.to_rfc3339()
+    };
+    match kind {
+        FieldType::Day => Value::from(next_time().split('T').next().unwrap_or_default()),
+        FieldType::Period => Value::object([("from", Value::from(next_time())), ("until", Value::from(next_time()))]),
+        FieldType::Plate => Value::from("MU-L 305"),
+        FieldType::Phone => Value::from("+447700900123"),
+        _ if kind.is_attachment() => {
+            Attachment { file: "0".repeat(64).into(), name: "example.png".into(), media_type: "image/png".into(), size: 1 }.to_value()
+        }
+        _ => Value::from("x"),
     }
 }

@@ -1,6 +1,7 @@
 //! Checks that a schema is valid and uses only supported keywords.
 
 use super::{DEPTH_MAX, Violation, ViolationKind, Violations, regex};
+use crate::field::{self, FieldType};
 use crate::json_pointer::join;
 use crate::suggest;
 use crate::value::Value;
@@ -80,10 +81,7 @@ pub(super) fn check_node(schema: &Value, at: &str, depth: usize, violations: &mu
                 Some(Err(reason)) => violations.add(&here, reason),
                 None => violations.add(&here, "`pattern` must be a regular expression"),
             },
-            "format" => match value.as_str() {
-                Some(format) if FORMATS.contains(&format) => {}
-                _ => violations.add(&here, format!("`format` must be one of {}", FORMATS.join(", "))),
-            },
+            "format" => check_format(schema, value, &here, violations),
             "allOf" | "anyOf" | "oneOf" => match value.as_array() {
                 Some(parts) if !parts.is_empty() => {
                     parts.iter().enumerate().for_each(|(index, part)| check_node(part, &join(&here, index), depth + 1, violations));
@@ -97,6 +95,19 @@ pub(super) fn check_node(schema: &Value, at: &str, depth: usize, violations: &mu
                 violations.push(Violation::new(&here, ViolationKind::UnknownKey, format!("unknown schema keyword `{unknown}`"), hint));
             }
         }
+    }
+}
+
+fn check_format(schema: &Value, format: &Value, at: &str, violations: &mut Violations) {
+    let of_fields: &[_] = if violations.allows_fields { &field::FORMATS } else { &[] };
+    let known: Vec<&str> = FORMATS.into_iter().chain(of_fields.iter().map(|(name, _)| *name)).collect();
+    if !format.as_str().is_some_and(|format| known.contains(&format)) {
+        return violations.add(at, format!("`format` must be one of {}", known.join(", ")));
+    }
+    if let Some(needed) = FieldType::of_format(schema).map(FieldType::json_type)
+        && field::json_type(schema).is_some_and(|declared| declared != needed)
+    {
+        violations.add(at, format!("the format {format} needs `type: {needed}`"));
     }
 }
 

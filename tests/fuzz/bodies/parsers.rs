@@ -71,9 +71,25 @@ pub fn field(data: &[u8]) {
     for text in String::from_utf8_lossy(data).lines() {
         read_card(text);
         read_time(text);
+        read_fields(text);
         let _ = (DeviceTopic::parse(text), CloudTopic::parse_any(text), topic::is_filter(text), topic::filter_matches(text, "a/b"));
         let input = Value::object([("name", Value::from(text))]);
         let _ = (uri_template::expand(text, &input), json_pointer::find(&input, text), resource::Picture::decode(text));
+    }
+}
+
+/// A stored value parses to itself.
+fn read_fields(text: &str) {
+    use spalla_shared::field::{Field, FieldType::*, Locale};
+    let locale = Locale { country: Some("49"), ..Locale::plain().with_language("de") };
+    for kind in [Text, YesNo, Number, Day, Time, Period, Plate, Phone, Email, Person, File, Rows] {
+        let field = Field { unit: Some("°C".into()), columns: vec![Field::new("a", Number)], ..Field::new("it", kind) };
+        let typed = Value::from(text);
+        let _ = field.search_form(&typed);
+        if let Ok(stored) = field.parse(&typed, &locale) {
+            let _ = field.text(&stored, &locale);
+            assert_eq!(field.parse(&stored, &locale).as_ref(), Ok(&stored), "{kind:?}");
+        }
     }
 }
 

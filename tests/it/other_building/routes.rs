@@ -162,7 +162,7 @@ pub const SHARED: &str = "
     CheckFlow ListLibrary ShowLibraryItem ListPolicies ShowPolicy ListConnectors
     ListDeviceTypes ShowDeviceAuthority ShowOverview ListProblems
     ShowOrganisation ShowBrand ShowLogo ListCertificates ShowMesh ShowStateDigest ShowGatewayStatus CheckHealth CheckReadiness ShowMetrics
-    CheckDoorReadiness
+    CheckDoorReadiness UploadAttachment ShowAttachment UploadLinkAttachment ShowLinkAttachment
     ListRequestForms ListRequests SuggestKioskHosts AddVisitorPhoto ShowVisitorPhoto ReadIdDocument
     CheckInAtKiosk RegisterAtKiosk CheckOutAtKiosk ShowPass ShowGuestVisit SignAsGuest ShowWorkItemLink AnswerWorkItemLink ShowSafeLink AnswerSafeLink CallWebhook CheckWebhookAddress JoinMesh
     ShowLoginWays LogIn StartSignOn FinishSignOn StartPasskeyLogin LogInWithPasskey RequestMachineLogin TakeMachineSession
@@ -172,6 +172,7 @@ pub const SHARED: &str = "
 pub const EVERYBODY: &str = "
     WhoAmI ChangePassword ListPasskeys StartPasskeyRegistration AddPasskey AnswerMachineLogin ListRoles StreamChanges
     ListWorkItems ListPendingChanges ListFlows ListRequestForms ListRequests
+    UploadAttachment
     CreateVisit PreviewVisitList ListVisits ListVisitBuildings";
 
 /// Ends the streams.

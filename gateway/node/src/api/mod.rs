@@ -9,6 +9,7 @@ pub mod access;
 mod auth;
 mod cloud_requests;
 pub mod devices;
+pub mod field_values;
 pub mod flows;
 mod group_selection;
 pub mod mesh;

@@ -181,7 +181,10 @@ fn write(config: &Config, path: &Path, history: &Path, snapshots: Vec<GroupSnaps
 }
 
 fn used_files(snapshots: &[GroupSnapshot]) -> BTreeSet<FileId> {
-    snapshots.iter().flat_map(|snapshot| snapshot.state.files_in_use()).collect()
+    snapshots
+        .iter()
+        .flat_map(|snapshot| snapshot.state.files_in_use().into_iter().chain(snapshot.state.kept_attachments().files()))
+        .collect()
 }
 
 /// Writes JSON into a file next to `backup`. Returns the name of the part and the file.

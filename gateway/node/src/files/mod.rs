@@ -1,5 +1,5 @@
-//! Files that are too large for the replicated state, such as the pictures of floors. The state names a file by the hash of its content, so
-//! a file never changes, and any gateway can supply it.
+//! Files that are too large for the replicated state: the pictures of floors, and the files of fields. The state names a file by the
+//! hash of its content, so a file never changes, and any gateway can supply it.
 //!
 //! ```text
 //! upload -> put -> this disk, and two other gateways -> a command names the file
@@ -8,13 +8,18 @@
 //! ```
 
 mod folder;
+mod media_type;
+mod quota;
 mod transfer;
 
 pub use folder::Folder;
+pub use media_type::media_type;
+pub use quota::UPLOADED_MAX;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
 use spalla_consensus::Mesh;
+use spalla_shared::id::SiteId;
 use spalla_shared::resource::FileId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -48,6 +53,7 @@ pub struct Files {
     mesh: Weak<Mesh>,
     /// Files here that no state names, and since when.
     unused: Arc<Mutex<BTreeMap<FileId, Instant>>>,
+    quota: Arc<Mutex<quota::Quota>>,
 }
 
 impl Files {
@@ -56,7 +62,7 @@ impl Files {
         let folder = Folder::new(data);
         folder.remove_leftovers();
         mesh.register(transfer::PREFIX, Arc::new(transfer::FileService { folder: folder.clone(), mesh: Arc::downgrade(mesh) }));
-        Self { folder, mesh: Arc::downgrade(mesh), unused: Arc::default() }
+        Self { folder, mesh: Arc::downgrade(mesh), unused: Arc::default(), quota: Arc::default() }
     }
 
     /// Stores a file here, and at other gateways if they can be reached.
@@ -67,6 +73,24 @@ impl Files {
             transfer::spread(&mesh, id).await;
         }
         Ok(id)
+    }
+
+    /// Counts an upload of `len` bytes against the limit of its caller. False: it is too much.
+    pub fn admit_upload(&self, caller: &str, len: usize) -> bool {
+        self.quota.lock().admit(caller, len, Instant::now())
+    }
+
+    /// The media type and the size of a file that is here. It is about to be named, so its hour without use begins again.
+    pub fn describe(&self, id: &FileId) -> Option<(&'static str, u64)> {
+        self.unused.lock().entry(*id).and_modify(|since| *since = Instant::now());
+        let head = self.folder.read_part(id, 0, media_type::HEAD_LEN).ok()?;
+        Some((media_type(&head), self.folder.size(id)?))
+    }
+
+    /// Whether a field names the file in a building that `is_wanted` accepts. Other gateways are asked about the groups that are not here.
+    pub async fn is_kept_for(&self, id: FileId, is_wanted: impl Fn(Option<&SiteId>) -> bool) -> bool {
+        let Some(mesh) = self.mesh.upgrade() else { return false };
+        transfer::is_kept_for(&mesh, id, is_wanted).await
     }
 
     /// `None`: neither this gateway has it, nor one that can be reached.
@@ -84,7 +108,13 @@ impl Files {
             tokio::time::sleep(CHECK_INTERVAL).await;
             let Some(groups) = self.mesh.upgrade().map(|mesh| mesh.groups()) else { continue };
             let is_current = groups.iter().any(|group| group.id().site().is_none() && !group.state_freshness().stale);
-            let used: BTreeSet<FileId> = groups.into_iter().flat_map(|group| group.state().read().files_in_use()).collect();
+            let mut used = BTreeSet::new();
+            for group in groups {
+                used.extend(group.state().read().files_in_use());
+                // There can be many, so they are listed without the lock.
+                let attachments = group.state().read().kept_attachments().clone();
+                used.extend(attachments.files());
+            }
             // An outdated state may not name a file that is in use by now.
             if is_current {
                 let present = list(&self.folder).await;

@@ -4,11 +4,13 @@ use super::folder::{FILE_SIZE_MAX, Folder};
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::StreamExt;
+use futures::stream::FuturesUnordered;
 use rand::seq::SliceRandom;
 use spalla_broker::rpc::{self, RpcError, Service};
 use spalla_consensus::Mesh;
-use spalla_shared::id::NodeId;
+use spalla_shared::id::{NodeId, SiteId};
 use spalla_shared::resource::FileId;
+use std::collections::BTreeSet;
 use std::sync::Weak;
 use std::time::Duration;
 
@@ -17,6 +19,8 @@ pub const PREFIX: &str = "files";
 const READ: &str = "files.read";
 /// Request: the id of a file that the caller has. The callee responds when it has it too.
 const COPY: &str = "files.copy";
+/// Request: the id. Response: the buildings for which the groups of the callee keep it.
+const SITES: &str = "files.sites";
 /// Small enough not to delay the other calls on the same connection for long.
 const PART_LEN: usize = 256 * 1024;
 const PART_TIMEOUT: Duration = Duration::from_secs(5);
@@ -42,6 +46,27 @@ pub async fn spread(mesh: &Mesh, id: FileId) {
     if tokio::time::timeout(COPY_TIMEOUT, copied.take(COPIES).count()).await.is_err() {
         tracing::debug!(file = %id, "other gateways have not copied a new file yet");
     }
+}
+
+/// Whether a group here or at another gateway keeps the file for a building that `is_wanted` accepts.
+pub async fn is_kept_for(mesh: &Mesh, id: FileId, is_wanted: impl Fn(Option<&SiteId>) -> bool) -> bool {
+    let has_wanted = |sites: &[Option<SiteId>]| sites.iter().any(|site| is_wanted(site.as_ref()));
+    if has_wanted(&sites_of(mesh, &id)) {
+        return true;
+    }
+    let ask = |node| mesh.call(node, SITES, rpc::encode(&id), PART_TIMEOUT);
+    let mut responses: FuturesUnordered<_> = others(mesh).into_iter().map(ask).collect();
+    while let Some(response) = responses.next().await {
+        if response.and_then(|body| rpc::decode_response::<Vec<Option<SiteId>>>(&body)).is_ok_and(|sites| has_wanted(&sites)) {
+            return true;
+        }
+    }
+    false
+}
+
+fn sites_of(mesh: &Mesh, id: &FileId) -> Vec<Option<SiteId>> {
+    let sites: BTreeSet<_> = mesh.groups().iter().flat_map(|group| group.state().read().kept_attachments().sites_of(id)).collect();
+    sites.into_iter().collect()
 }
 
 /// In random order, which spreads the load.
@@ -91,6 +116,10 @@ impl Service for FileService {
                 let (id, mesh) = (rpc::decode_request(&body)?, self.mesh.upgrade().ok_or(RpcError::Unreachable)?);
                 let copied = fetch_from(&mesh, peer, &self.folder, id).await;
                 copied.map(|_| Bytes::new()).ok_or_else(|| RpcError::Failed(format!("cannot copy the file {id}")))
+            }
+            SITES => {
+                let (id, mesh) = (rpc::decode_request(&body)?, self.mesh.upgrade().ok_or(RpcError::Unreachable)?);
+                Ok(rpc::encode(&sites_of(&mesh, &id)))
             }
             other => Err(RpcError::Rejected(format!("no method `{other}`"))),
         }

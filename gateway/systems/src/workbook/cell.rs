@@ -3,6 +3,7 @@
 use calamine::{Data, ExcelDateTime};
 use icu_normalizer::ComposingNormalizerBorrowed;
 use jiff::civil::{Date, Time};
+use spalla_shared::field::{is_invisible, number_readings};
 use spalla_shared::moment::MomentReader;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -80,10 +81,6 @@ pub(super) fn normalised(text: &str) -> String {
         .collect()
 }
 
-pub(super) fn is_invisible(c: char) -> bool {
-    matches!(c, '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}' | '\u{2066}'..='\u{2069}' | '\u{feff}')
-}
-
 /// A text matches only if all its readings do.
 fn agreement<T>(readings: &[T], matches: impl Fn(&T) -> bool) -> Match {
     match readings.iter().filter(|reading| matches(reading)).count() {
@@ -93,17 +90,8 @@ fn agreement<T>(readings: &[T], matches: impl Fn(&T) -> bool) -> Match {
     }
 }
 
-/// What a text means with a decimal point and with a decimal comma: `4,713` has two readings, `1.234,5` and `4'713` have one value.
 fn formatted_numbers(text: &str) -> Vec<f64> {
-    let text = ComposingNormalizerBorrowed::new_nfkc().normalize(text.trim());
-    let read = |(mark, separator): (char, char)| {
-        let (whole, fraction) = text.split_once(mark).unwrap_or((&text, "0"));
-        let groups: Vec<&str> = whole.split([separator, ' ', '\'', '’']).collect();
-        // India has groups of two before the last one.
-        let is_grouped = groups.iter().skip(1).rev().enumerate().all(|(at, group)| group.len() == 3 || at > 0 && group.len() == 2);
-        format!("{}.{fraction}", groups.concat()).parse().ok().filter(|_| is_grouped && !whole.is_empty())
-    };
-    [('.', ','), (',', '.')].into_iter().filter_map(read).collect()
+    number_readings(text).into_iter().map(|(_, number)| number).collect()
 }
 
 fn is_number(cell: &Data) -> bool {

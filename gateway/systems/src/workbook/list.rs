@@ -5,7 +5,7 @@
 //! bytes -> CSV or JSON -^
 //! ```
 
-use super::cell::{is_invisible, normalised, text};
+use super::cell::{normalised, text};
 use super::delimited;
 use super::encoding::{self, EncodingGuess};
 use super::file::File;
@@ -14,6 +14,7 @@ use super::table::{HEADER_ROW_MAX, Table};
 use bytes::Bytes;
 use calamine::Data;
 use icu_normalizer::ComposingNormalizerBorrowed;
+use spalla_shared::field::is_invisible;
 use spalla_shared::problem::Problem;
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap};

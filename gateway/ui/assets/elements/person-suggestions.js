@@ -1,4 +1,4 @@
-// Suggests people while somebody types into a field whose list has `data-source`: the page has only some of them.
+// Suggests people or devices while somebody types into a field whose list has `data-source`: the page has only some of them.
 
 const SUGGESTIONS_MAX = 20;
 // Keys within this time are one request.
@@ -34,9 +34,9 @@ async function suggest(list, address, search) {
   try {
     const response = await fetch(address, { signal: asking.signal });
     if (!response.ok) return;
-    /** @type {{ data: { id: string, name: string }[] }} */
+    /** @type {{ data: { id: string, name?: string, title?: string }[] }} */
     const { data } = await response.json();
-    list.replaceChildren(...data.map(({ id, name }) => new Option("", `${name || id} (${id})`)));
+    list.replaceChildren(...data.map(({ id, name, title }) => new Option("", `${name || title || id} (${id})`)));
   } catch {
     // The name can still be typed in full.
   }

@@ -202,7 +202,7 @@ function contentOf(page) {
 
 /** @param {Document} page */
 function addMissingFiles(page) {
-  for (const file of page.head.querySelectorAll("link[rel=stylesheet], script[type=module]")) {
+  for (const file of page.querySelectorAll("link[rel=stylesheet], script[type=module]")) {
     const name = file.localName === "link" ? "href" : "src";
     if (document.head.querySelector(`[${name}="${CSS.escape(file.getAttribute(name) ?? "")}"]`)) continue;
     // A script that a parser has made does not run.

@@ -1,8 +1,9 @@
 //! A field of a form, bound to one place in the document of a resource. Writing it changes nothing else in the document.
 
 use crate::access::editor::Typed;
-use serde::Serialize;
+use crate::forms::{self, Widget, text_of as text};
 use serde_json::{Value, json};
+use spalla_shared::field::FieldType;
 use std::collections::BTreeMap;
 
 /// A longer table is not shown, and stays as it is.
@@ -13,12 +14,11 @@ const SPARE_ROWS: usize = 2;
 /// By name of a field: why it was refused, in the language of the page.
 pub type Reasons = BTreeMap<String, String>;
 
-#[derive(Clone, Serialize)]
+#[derive(Clone)]
 pub struct Field {
     /// In the form. Its texts are `form-SUBJECT-NAME` and `form-SUBJECT-NAME-hint`.
     pub name: String,
     /// JSON pointer into the document, or into a row.
-    #[serde(skip)]
     pub pointer: String,
     control: Control,
     /// Instead of its text.
@@ -26,14 +26,12 @@ pub struct Field {
     is_required: bool,
     /// The beginning of the texts of choices without a label. `role`: they are roles.
     words: &'static str,
-    #[serde(skip)]
     choices: Vec<Choice>,
-    #[serde(skip)]
     columns: Vec<Field>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "kebab-case")]
+/// How a field is bound to its value. `forms` has the controls that show it.
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Control {
     Text,
     Number,
@@ -123,14 +121,15 @@ impl Field {
 
     /// For the macro `field` of `parts/resource_form.html`.
     pub fn show(&self, document: &Value, reasons: &Reasons) -> Value {
-        let (value, mut shown) = (self.value(document), json!(self));
-        let chosen = if self.control == Control::Table { &[] } else { items(value) };
-        // What is declared but not offered, such as a pattern, stays a choice.
-        let others = chosen.iter().filter(|value| !self.choices.iter().any(|choice| choice.value == **value));
-        let others: Vec<Choice> = others.filter(|value| *value != "").cloned().map(Choice::of).collect();
-        let choice = |Choice { value, label, detail }: &Choice| json!({ "value": text(value), "label": label, "detail": detail, "is_chosen": chosen.contains(value) });
-        shown["choices"] = self.choices.iter().chain(&others).map(choice).collect();
-        shown["text"] = json!(chosen.iter().map(text).collect::<Vec<_>>().join("\n"));
+        let value = self.value(document);
+        let mut shown = json!(forms::Control {
+            name: self.name.clone(),
+            title: self.label.clone(),
+            is_required: self.is_required,
+            is_always_required: self.is_required,
+            ..self.control_for(document)
+        });
+        shown["words"] = json!(self.words);
         shown["is_filled"] = json!(self.is_filled(document));
         shown["why"] = json!(reasons.get(&self.name));
         if self.control == Control::Table {
@@ -141,6 +140,45 @@ impl Field {
             shown["rows"] = if rows.len() > ROWS_MAX { Value::Null } else { all.collect() };
         }
         shown
+    }
+
+    fn control_for(&self, document: &Value) -> forms::Control {
+        let value = self.value(document);
+        let single = |kind| forms::Control::single(kind, forms::Control::text_for(kind, value, "UTC"));
+        let other = |control, text: String| forms::Control { control, text, ..forms::Control::default() };
+        let with_choices = |control| forms::Control { control, choices: self.shown_choices(items(value)), ..forms::Control::default() };
+        let with = |mut control: forms::Control, attribute, text: &str| {
+            control.attributes.insert(attribute, text.to_owned());
+            control
+        };
+        match self.control {
+            Control::Text => forms::Control { control: Widget::Input, ..single(FieldType::Text) },
+            Control::Number => with(single(FieldType::Number), "inputmode", "decimal"),
+            Control::Time => with(single(FieldType::Text), "type", "time"),
+            Control::Date => single(FieldType::Day),
+            Control::Check | Control::Flag | Control::Member => {
+                other(Widget::Check, if self.is_filled(document) { "yes" } else { "" }.into())
+            }
+            Control::Select => with_choices(Widget::Select),
+            Control::Radio => with_choices(Widget::Radio),
+            Control::Checks => with_choices(Widget::Checks),
+            Control::Lines => other(Widget::Lines, items(value).iter().map(text).collect::<Vec<_>>().join("\n")),
+            Control::Table => other(Widget::Table, String::new()),
+        }
+    }
+
+    /// What is declared but not offered, such as a pattern, stays a choice.
+    fn shown_choices(&self, chosen: &[Value]) -> Vec<forms::Choice> {
+        let is_other = |value: &&Value| *value != "" && !self.choices.iter().any(|choice| choice.value == **value);
+        let all = self.choices.iter().cloned().chain(chosen.iter().filter(is_other).cloned().map(Choice::of));
+        let show = |Choice { value, label, detail }| forms::Choice {
+            name: self.name.clone(),
+            value: text(&value),
+            label,
+            detail,
+            is_chosen: chosen.contains(&value),
+        };
+        all.map(show).collect()
     }
 
     /// Puts what was typed into the document. An empty field removes its key.
@@ -156,6 +194,8 @@ impl Field {
         };
         let own = || self.choices.iter().map(|choice| choice.value.clone()).filter(|_| !first.is_empty());
         let list = |items: Vec<Value>| (!items.is_empty()).then_some(Value::Array(items));
+        // What is not of its type stays a text, which the API refuses.
+        let read = |kind| forms::read_as(kind, &first, "UTC").unwrap_or_else(|_| json!(first));
         let new = match self.control {
             // A cell is always written, because flows can prefer `false`.
             Control::Check => (!first.is_empty() || old.is_boolean() || name != self.name).then(|| json!(!first.is_empty())),
@@ -174,10 +214,11 @@ impl Field {
             Control::Table => list(self.rows(typed)),
             _ if first.is_empty() => None,
             Control::Lines => list(first.lines().map(str::trim).filter(|line| !line.is_empty()).map(Value::from).collect()),
-            Control::Number => Some(first.parse::<serde_json::Number>().map_or_else(|_| json!(first), Value::Number)),
+            Control::Number => Some(read(FieldType::Number)),
+            Control::Date => Some(read(FieldType::Day)),
             // An input cannot hold the line breaks of an expression.
             Control::Text if text(old).replace(['\r', '\n'], "").trim() == first => return,
-            Control::Text | Control::Time | Control::Date | Control::Select | Control::Radio => Some(chosen(first.clone())),
+            Control::Text | Control::Time | Control::Select | Control::Radio => Some(chosen(first.clone())),
         };
         set(document, &self.pointer, new);
     }
@@ -224,10 +265,6 @@ fn items(value: &Value) -> &[Value] {
         Value::Null => &[],
         one => std::slice::from_ref(one),
     }
-}
-
-fn text(value: &Value) -> String {
-    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }
 
 #[cfg(test)]

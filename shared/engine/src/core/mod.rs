@@ -1,6 +1,7 @@
 //! What every subject needs while an entry is applied: the context with its audit trail, effects, work items, outgoing items for other groups,
 //! permissions and local time. It knows no flow, door or visit, and reaches them only through `context::reactions`.
 
+pub mod attachments;
 pub mod caller;
 pub mod context;
 pub mod dedupe;

@@ -5,6 +5,7 @@
 //! ```
 
 use crate::command::{Accepted, Reply};
+use crate::core::attachments;
 use crate::core::context::ApplyContext;
 use crate::doors::passage;
 use crate::doors::presence::EXIT_RETENTION_MS;
@@ -41,6 +42,7 @@ pub(crate) fn sweep(context: &mut ApplyContext) -> Reply {
         erasure::erase_outside(context, &earlier, earlier.at);
     }
     visits::ended::sweep(context);
+    attachments::sweep(context);
     if remove_expired(context.state, now) {
         context.state.retention.has_removed = true;
         context.changed(Topic::Areas);
@@ -97,6 +99,7 @@ fn close_expiries(context: &mut ApplyContext) {
     let mut expiries = std::mem::take(&mut context.state.retention.expiries);
     for expiry in expiries.iter_mut().filter(|expiry| expiry.closed_at.is_none()) {
         spare_others(context.state, &mut expiry.erasure);
+        attachments::erase(context.state, &expiry.erasure);
         expiry.closed_at = Some(context.now);
         let until = Value::object([("until", Value::from(expiry.erasure.at.to_rfc3339()))]);
         context.audit(Actor::system(), AuditAction::VisitorsExpired, &expiry.erasure.pseudonym, until);

@@ -3,6 +3,7 @@
 //! Declared resources and the watch list are not changed: [`super::plan`] names those that mention the person.
 
 use super::places;
+use crate::core::attachments;
 use crate::core::context::ApplyContext;
 use crate::core::dedupe;
 use crate::doors::blocks;
@@ -35,6 +36,7 @@ pub(super) fn erase(context: &mut ApplyContext, erasure: &Erasure, by: &Actor) {
     let state = &mut *context.state;
     places::erase(state, erasure);
     blocks::erase(state, erasure);
+    attachments::erase(state, erasure);
     state.door_modes.erase(erasure);
     state.ledgers.values_mut().for_each(|ledger| ledger.erase(erasure));
     state.provenance.erase(erasure);

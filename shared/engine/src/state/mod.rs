@@ -7,6 +7,7 @@ pub mod access_rules;
 pub mod access_snapshot;
 pub mod admission;
 pub mod approval;
+pub mod attachments;
 pub mod audit;
 pub mod badge;
 pub mod block;
@@ -319,6 +320,8 @@ pub struct State {
     pub erasures: SharedMap<Arc<str>, Erasure>,
     #[serde(default, skip_serializing_if = "Retention::is_empty")]
     pub retention: Retention,
+    #[serde(default, skip_serializing_if = "attachments::Attachments::is_empty")]
+    pub attachments: attachments::Attachments,
     pub counters: Counters,
     #[serde(skip)]
     pub changes: Changes,
@@ -503,6 +506,7 @@ impl State {
             audit: AuditChain::default(),
             erasures: SharedMap::new(),
             retention: Retention::default(),
+            attachments: attachments::Attachments::default(),
             counters: Counters::default(),
             changes: Changes::default(),
             current_work: CurrentWork::default(),

@@ -96,7 +96,9 @@ fn act(context: &mut ApplyContext, id: &WorkItemId, action: &WorkItemAction, by:
             if answers.size() > DATA_SIZE_MAX {
                 return Err(Rejection::new("invalid", format!("the answers are larger than {DATA_SIZE_MAX} bytes")));
             }
-            check_form(form, answers).map_err(|why| Rejection::new("invalid", why))?;
+            let knows_formats = context.state.rules().checks_formats_of_fields();
+            let form = if knows_formats { form.clone() } else { spalla_shared::field::without_formats(form) };
+            check_form(&form, answers).map_err(|why| Rejection::new("invalid", why))?;
             complete(context, id, (by, via), answers.clone(), comment.as_ref())
         }
         (WorkItemAction::DecideChange { .. }, _) => Err(Rejection::new("invalid", "this work item is not a change of rules")),
@@ -195,6 +197,9 @@ fn complete(context: &mut ApplyContext, id: &WorkItemId, (by, via): (&Actor, Via
         ("at", Value::from(context.time_of_day().to_rfc3339())),
         ("comment", comment.clone()),
     ]);
+    if let Some(instance) = item.owner.instance() {
+        crate::core::attachments::keep_for_instance(context, &output, instance);
+    }
     let record =
         WorkItemData { answers: Some(answers), comment: Some(comment), via: via.field().map(|(_, via)| via), ..WorkItemData::default() };
     context.audit(by.clone(), AuditAction::WorkItemCompleted, id.as_str(), record.to_value());

@@ -53,9 +53,17 @@ impl Compiler {
         Some(Arc::new(document.clone()))
     }
 
+    /// Gateways of older releases would take any text for these formats.
+    pub(super) fn note_formats_of_fields(&mut self, schema: &Value) {
+        if crate::field::without_formats(schema) != *schema {
+            self.semantics = self.semantics.max(crate::semantics::FIELDS);
+        }
+    }
+
     /// Reports keywords that the validator does not support.
     pub(super) fn check_json_schema(&mut self, document: &Value, pointer: &str) {
-        for violation in schema::check(document).err().unwrap_or_default() {
+        self.note_formats_of_fields(document);
+        for violation in schema::check_with_fields(document).err().unwrap_or_default() {
             let on_key = violation.kind == schema::ViolationKind::UnknownKey;
             let diagnostic = Diagnostic::error("bad-schema", format!("{pointer}{}", violation.pointer), violation.message);
             self.diagnostics.push(if on_key { diagnostic.on_key() } else { diagnostic });

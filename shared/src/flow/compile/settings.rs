@@ -15,7 +15,7 @@ const VALUE_KEYS: [&str; 9] = ["type", "format", "enum", "labels", "pattern", "m
 const LIST_KEYS: [&str; 5] = ["type", "items", "minItems", "maxItems", "uniqueItems"];
 const SETTING_KEYS: [&str; 5] = ["title", "description", "default", "examples", "order"];
 /// Formats that all schemas have.
-const PLAIN_FORMATS: [&str; 3] = ["duration", "email", "uri"];
+const PLAIN_FORMATS: [&str; 6] = ["duration", "email", "uri", "date", "plate", "phone"];
 
 /// The type of a single value.
 struct ValueType {
@@ -78,7 +78,8 @@ impl Compiler {
             self.error("bad-type", &join(pointer, "order"), "`order` must be a whole number", "the form shows the lowest number first");
         }
         let ValueType { kind, choices, schema } = if is_list { self.list_type(fields, pointer) } else { self.value_type(fields, pointer) }?;
-        if let Err(violations) = schema::check(&schema) {
+        self.note_formats_of_fields(&schema);
+        if let Err(violations) = schema::check_with_fields(&schema) {
             violations.into_iter().for_each(|found| self.error("bad-value", &format!("{pointer}{}", found.pointer), found.message, ""));
             return None;
         }

@@ -5,11 +5,12 @@ use super::start_input::StartInput;
 use super::start_rights::{is_placed_by_input, require_start};
 use super::versions;
 use crate::api::group_selection::scope_of;
-use crate::api::{App, Routes, propose_to};
+use crate::api::{App, Routes, field_values, propose_to};
 use crate::auth::Principal;
 use spalla_api::flows::GroupQuery;
 use spalla_api::flows::instance_start::{InstanceStarted, NewInstance, StartInstance};
 use spalla_api::{ApiError, Data};
+use spalla_consensus::GroupRef;
 use spalla_engine::command::FlowSelector;
 use spalla_engine::core::permission::Place;
 use spalla_engine::emergencies::buttons::Choice;
@@ -94,7 +95,10 @@ async fn start_flow(
     if let Some(start) = StartInput::of(&app.group.state().read(), principal, &format!("{}/{}", flow.namespace, flow.name)) {
         start.complete(&mut input, &key)?;
     }
-    let input = FlowValue::from(&input);
+    let typed = FlowValue::from(&input);
+    let input = parse_input(app, &group, &flow, &typed)?;
+    // The building and the doors that a flow may reach can depend on a field.
+    let reach = if input == typed { reach } else { require_start(app, principal, &group, &flow, &input)? };
     let on_behalf_of = app.group.state().read().creator_of_token(&by).cloned();
     let command = Command::StartInstance { flow, input, key: key.into(), by, on_behalf_of, reach };
     let (receipt, accepted) = propose_to(&group, command).await?;
@@ -103,6 +107,20 @@ async fn start_flow(
         _ => None,
     };
     Ok(InstanceStarted { instance, index: receipt.index, group: group.id().clone(), lockdown: None, not_started: Vec::new() })
+}
+
+/// The input in the stored forms of the fields in its schema.
+fn parse_input(app: &App, group: &GroupRef, flow: &FlowSelector, typed: &FlowValue) -> Result<FlowValue, ApiError> {
+    let (schema, site) = {
+        let state = group.state().read();
+        let is_selected = |key: &FlowKey| flow.version.as_ref().map_or_else(|| state.is_current_version(key), |own| *own == key.version);
+        let selected = state.plans_named(&flow.namespace, &flow.name).find(|(key, _)| is_selected(key));
+        let Some((_, plan)) = selected else { return Ok(typed.clone()) };
+        let named = typed.get("site").and_then(FlowValue::as_str).map(SiteId::new);
+        let only = if let [only] = plan.sites.as_slice() { Some(SiteId::new(only)) } else { None };
+        (plan.input.schema.clone(), group.id().site().or(named).or(only))
+    };
+    schema.map_or_else(|| Ok(typed.clone()), |schema| field_values::parse_by_schema(app, site.as_ref(), &schema, typed))
 }
 
 /// The building that the input selects.

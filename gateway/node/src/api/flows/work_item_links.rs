@@ -203,6 +203,12 @@ fn verify(app: &App, token: &str) -> Result<(WorkItemLink, Option<(GroupRef, Que
     if works { Ok((link, open)) } else { Err(invalid_link()) }
 }
 
+/// The work item of a valid link, while it is open.
+pub(crate) fn open_item(app: &App, token: &str) -> Result<spalla_engine::state::work_item::WorkItem, ApiError> {
+    let (_, open) = verify(app, token)?;
+    open.map(|(_, question)| question.item).ok_or_else(invalid_link)
+}
+
 fn invalid_link() -> ApiError {
     ApiError::not_found("this link is not valid: it is incomplete, too old or no longer for you; log in, or ask reception")
 }

@@ -229,7 +229,8 @@ pub(crate) async fn answer(
     // Another choice is another answer, not a repetition.
     let key = repeated_vote.unwrap_or_else(|| format!("{id}/{by}/{}", client_key.or(completion.choice.as_deref()).unwrap_or_default()));
     let group = app.find_group(&GroupQuery::default(), |state| state.is_work_item_open(&id) || state.has_answer_with_key(&key))?;
-    let action = match (completion.choice, completion.answers.as_ref().map(Value::from)) {
+    let answers = completion.answers.as_ref().map(|typed| parse_form(app, &group, &id, Value::from(typed))).transpose()?;
+    let action = match (completion.choice, answers) {
         (Some(choice), None) if by_link => WorkItemAction::ChooseByLink { choice: choice.into(), comment },
         (None, answers) if by_link => WorkItemAction::CompleteByLink { answers: answers.unwrap_or_else(Value::empty_object), comment },
         (Some(choice), None) => WorkItemAction::Choose { choice: choice.into(), comment },
@@ -238,6 +239,16 @@ pub(crate) async fn answer(
     };
     let (receipt, accepted) = propose_to(&group, Command::WorkItem { id, action, by, key: key.into() }).await?;
     Ok(Data { data: WorkItemAnswered { index: receipt.index, duplicate: accepted == Accepted::Duplicate, changed: None } })
+}
+
+/// The answers to the form of an open task, in the stored forms of its fields.
+fn parse_form(app: &App, group: &spalla_consensus::GroupRef, id: &WorkItemId, typed: Value) -> Result<Value, ApiError> {
+    let (form, site) = {
+        let state = group.state().read();
+        let Some(item @ WorkItem { kind: WorkItemKind::Task { form, .. }, .. }) = state.open_work_item(id) else { return Ok(typed) };
+        (form.clone(), state.building_of_work_item(item))
+    };
+    crate::api::field_values::parse_by_schema(app, site.as_ref(), &form, &typed)
 }
 
 /// For a work item that is not open here: fails if it may be open in a building without a replica at this gateway.

@@ -1,6 +1,7 @@
 //! The audit trail and the history.
 
 pub mod activity;
+mod attachments;
 pub mod audit;
 pub mod audit_file;
 mod cases;
@@ -10,5 +11,5 @@ pub mod names;
 use super::Routes;
 
 pub fn routes() -> Routes {
-    audit::routes().merge(activity::routes()).merge(history::routes()).merge(names::routes())
+    audit::routes().merge(activity::routes()).merge(attachments::routes()).merge(history::routes()).merge(names::routes())
 }

@@ -68,6 +68,16 @@ impl Rules {
         self.0 >= 3
     }
 
+    /// The state keeps the files that inputs, answers and entries name. Before, such a value was data like any other.
+    pub fn keeps_attachments(self) -> bool {
+        self.0 >= 4
+    }
+
+    /// An answer must have the format of its field, such as `date`. Before, a form that an expression had built took any text.
+    pub fn checks_formats_of_fields(self) -> bool {
+        self.0 >= 4
+    }
+
     /// A broadcast has a longer deadline than one message. Before, both had the same.
     pub fn gives_broadcasts_more_time(self) -> bool {
         self.0 >= 3

@@ -152,6 +152,8 @@ table! {
     Each []: credentials, grants, device_commands;
     // A building raises its own problems only while the mesh group has no leader.
     Each []: raised_problems;
+    // A gateway asks the others about a file of another building.
+    Each []: attachments;
     // The log and the gateways of a group.
     Each []:
         group, semantics, applied, clock, nodes, supported_semantics, declared_index, staged_deploys, skipped_entries, outbox, audit,
