@@ -30,6 +30,10 @@ struct SiteFlows;
 #[folder = "../../config/library/flows/"]
 struct LibraryFlows;
 
+/// Ready flows that another one has replaced, each with its successor. The library offers them only to a mesh that has them. Their files
+/// stay, so that their names keep working. A tag in the file would need a new version, which every such mesh would be asked to deploy.
+const SUCCESSORS: &[(&str, &str)] = &[];
+
 static ITEMS: LazyLock<Vec<Item>> = LazyLock::new(|| {
     let flows = [folder::<Flows>(Kind::Flow), folder::<SiteFlows>(Kind::Flow), folder::<LibraryFlows>(Kind::Flow)];
     let others = [folder::<Profiles>(Kind::Profile), folder::<Connectors>(Kind::Connector)];
@@ -147,6 +151,16 @@ impl Item {
 
     fn head(&self, key: &str) -> Option<&Value> {
         if let Resource::Flow(flow) = self.resource()? { flow.document.get("document")?.get(key) } else { None }
+    }
+
+    /// The name of the ready flow that has replaced this one.
+    pub fn successor(&self) -> Option<&'static str> {
+        SUCCESSORS.iter().find(|(replaced, _)| *replaced == self.name).map(|(_, successor)| *successor)
+    }
+
+    /// Whether lists show it to this mesh.
+    pub fn is_offered(&self, state: &State) -> bool {
+        self.successor().is_none() || state.newest_version_of(&self.name).is_some()
     }
 
     /// The flows of the library that this flow runs.

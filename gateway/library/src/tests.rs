@@ -139,6 +139,19 @@ fn a_newer_version_is_offered_until_the_mesh_has_it() {
 }
 
 #[test]
+fn a_replaced_flow_is_offered_only_to_a_mesh_that_has_it() {
+    for item in items() {
+        let mut world = World::new(Timestamp(0));
+        assert_eq!(item.is_offered(&world.state), item.successor().is_none(), "{}", item.name);
+        let Some(successor) = item.successor() else { continue };
+        assert!(Kind::Flow.get(successor).is_some_and(|next| next.successor().is_none()), "{successor} must be a current ready flow");
+        assert!(added(&world.state, &format!("{{ kind: settings, flow: {} }}", item.name)).contains(&item.name), "its name keeps working");
+        apply(&mut world, &flow(&item.name, "0.1.0", ""));
+        assert!(item.is_offered(&world.state), "{}", item.name);
+    }
+}
+
+#[test]
 fn every_door_declares_its_cover_in_a_fire_and_in_a_lockdown() {
     let doors = Kind::Profile.items().filter_map(|item| profile(&item.name)).filter(|profile| profile.is_door());
     let mut covers = Vec::new();

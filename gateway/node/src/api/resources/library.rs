@@ -30,9 +30,9 @@ async fn list(app: App, ListLibrary { query }: ListLibrary) -> Result<Page<Libra
     let unknown = |kind: &str| ApiError::invalid(format!("the library has no kind `{kind}`; use flow, profile or connector"));
     let kind = query.kind.map(|kind| Kind::parse(&kind).ok_or_else(|| unknown(&kind))).transpose()?;
     let mut items: Vec<&Item> = library::items().iter().filter(|item| kind.is_none_or(|kind| item.kind == kind)).collect();
-    if query.newer {
+    {
         let state = app.group.state().read();
-        items.retain(|item| item.deployed(&state).is_some());
+        items.retain(|item| if query.newer { item.deployed(&state).is_some() } else { item.is_offered(&state) });
     }
     let items = parsed(items).await?;
     // In the order of the library. Keys are compared as texts.
@@ -141,6 +141,7 @@ fn describe(state: &spalla_engine::State, item: &Item) -> LibraryItem {
         deployed: item.deployed_version(state),
         is_newer: item.is_newer(state),
         is_kept: item.is_newer(state) && item.is_declined(state),
+        successor: item.successor().map(str::to_owned),
         sites: sites.map(|site| site.to_string()).collect(),
         milestones: milestones.into_iter().filter(|milestone| !milestone.is_optional).map(|milestone| milestone.title).collect(),
     }
