@@ -26,6 +26,7 @@ mod pool;
 mod printer;
 mod profile;
 mod read;
+mod register;
 mod role;
 mod schedule;
 mod settings;
@@ -66,6 +67,7 @@ pub use pool::{Pool, Unit};
 pub use printer::Printer;
 pub use read::violation_to_diagnostic;
 pub use read::{ResourceFile, read, read_with_warnings, schemas};
+pub use register::{ENTRIES_KEPT_DAYS_DEFAULT, Register, RegisterTarget};
 pub use role::Role;
 pub use schedule::{Day, MINUTES_PER_DAY, Period, Schedule, TimeOfDay};
 pub use settings::FlowSettings;
@@ -202,6 +204,7 @@ kinds! {
     "holiday-calendar" => HolidayCalendar(HolidayCalendar),
     "badge" => Badge(Badge),
     "printer" => Printer(Printer),
+    "register" => Register(Register),
 }
 
 /// A checked flow document as canonical JSON.

@@ -9,7 +9,7 @@
 //! | 1 | the baseline: every log starts with it |
 //! | 2 | the function `visit.update`, which records visits; roll calls; exports in the audit trail; [`EMERGENCIES`] outrank a lockdown; revoked signing keys; policies, and certificates of people; logins of machines without a browser, and with an identity provider; passkeys; connectors, connections and feeds; floor plans, and cameras of doors; skipped log entries; limits of deduplication keys for each kind; deletion of all kinds of resources; the permission `passes`; meshes with more than 64 gateways |
 //! | 3 | settings of flows, `$settings` and `$site`; [`JOURNEYS`] and the watch list; the organisation, addresses of sites, and encrypted secrets; removed flows of the library are remembered longest; [`DEVICE_SELECTION`]; [`STAGED_DEPLOYS`]; [`STORED_FILES`] |
-//! | 4 | [`PLANS`]; [`TIME_OF_DAY`]; [`PASSAGES`]; [`FIELDS`]; [`BUTTONS`]; [`BUILDING_WORK`]; the key `spalla/effects` of flows; a recovery skips the item numbers of all sites; stubs of ended visits; the identity of names; the cases of an erasure |
+//! | 4 | [`PLANS`]; [`TIME_OF_DAY`]; [`PASSAGES`]; [`FIELDS`]; [`BUTTONS`]; [`BUILDING_WORK`]; [`REGISTERS`]; the key `spalla/effects` of flows; a recovery skips the item numbers of all sites; stubs of ended visits; the identity of names; the cases of an erasure |
 //!
 //! Version 1 is that of the last build without policies, `tests/baseline/1/COMMIT`. Version 2 is that of release 0.1.0,
 //! `tests/baseline/2/COMMIT`. Version 3 is that of release 0.2.0, `tests/baseline/3/COMMIT`. None of them ever changes again. A newer
@@ -95,6 +95,8 @@ pub const DECLINED_VERSIONS: u32 = 4;
 pub const BUTTONS: u32 = 4;
 /// Flows of a site use pools, and end badges and the credentials of the mesh group.
 pub const BUILDING_WORK: u32 = 4;
+/// Registers, their commands, and the work item for an incident.
+pub const REGISTERS: u32 = 4;
 
 /// Features that are newer than the baseline: (where, name, version).
 ///
@@ -208,6 +210,7 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("flow", "grant=urn:ietf:params:oauth:grant-type:jwt-bearer", 2),
     ("flow", "spalla/effects*", 4),
     ("flow", "spalla/input", 3),
+    ("flow", "spalla/register", 4),
     ("flow", "spalla/settings", 3),
     ("flow", "spalla/start-within", 4),
     ("function", "credential.endBadges*", 3),
@@ -226,6 +229,7 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("function", "access.holders*", 3),
     ("function", "access.lastUse*", 3),
     ("function", "device.command.targets", 3),
+    ("function", "entry.*", 4),
     ("function", "device.list*", 3),
     ("function", "notify.send.via", 3),
     ("function", "visit.update*", 2),
@@ -271,6 +275,7 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("profile", "set_with", 3),
     ("profile", "shown_by", 3),
     ("profile", "stops_exit_button", 3),
+    ("register", "*", 4),
     ("role", "allows=invite", 3),
     ("role", "allows=kiosk", 3),
     ("role", "allows=muster", 4),

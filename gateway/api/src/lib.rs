@@ -20,6 +20,7 @@ pub mod flows;
 pub mod mesh;
 pub mod people;
 pub mod records;
+pub mod registers;
 pub mod resources;
 pub mod systems;
 
@@ -51,6 +52,7 @@ pub fn gateway_endpoints() -> impl Iterator<Item = &'static Declaration> + Clone
         mesh::ENDPOINTS,
         people::ENDPOINTS,
         records::ENDPOINTS,
+        registers::ENDPOINTS,
         resources::ENDPOINTS,
         systems::ENDPOINTS,
     ];

@@ -71,6 +71,7 @@ fn size_of_record(record: &Record) -> usize {
         RecordBody::Audit(audit) => OWN_SIZE + audit.data.size(),
         RecordBody::InstanceStarted { input, .. } => OWN_SIZE + input.size(),
         RecordBody::InstanceEnded { output, .. } => OWN_SIZE + output.size(),
+        RecordBody::EntryClosed { entry, .. } => OWN_SIZE * (1 + entry.stays.len()) + entry.values.size() + entry.search.len(),
         RecordBody::VisitsEnded { lines, .. } => OWN_SIZE + lines.iter().map(String::len).sum::<usize>(),
     }
 }

@@ -34,6 +34,7 @@ use crate::mesh::{client_audit, connection_alarms, connectivity, roster, site_gr
 use crate::people::credentials;
 use crate::people::{identity, lifecycle};
 use crate::provisioning;
+use crate::registers;
 use crate::visits::{self, watch_list};
 use crate::work::answers;
 use reactions::Subjects;
@@ -139,7 +140,10 @@ fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
             pending_change::decide(context, id, (choice, comment.as_ref()), *checked, by, key)
         }
         Command::WorkItem { id, action, by, key } => {
-            answers::handle(context, id, action, by, key).inspect(|reply| evacuation_release::work_item_answered(context, id, by, reply))
+            let reply = answers::handle(context, id, action, by, key)?;
+            evacuation_release::work_item_answered(context, id, by, &reply);
+            registers::questions::work_item_answered(interpreter, id, action, by);
+            Ok(reply)
         }
         Command::Operator { instance, action, by } => operator_action::handle(interpreter, instance, action, by),
         Command::Flow { flow, action, by } => versions::handle(context, flow, *action, by),
@@ -185,6 +189,7 @@ fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
         Command::Ledger { connection, command } => provisioning::ledger::handle(context, connection, command),
         Command::Hold(command) => door_control::unlocking::handle(context, command),
         Command::ReviewLeavers => Ok(Accepted::Applied),
+        Command::Register(command) => registers::handle(interpreter, command),
         // `plans` takes these where they are valid.
         Command::Planned { .. } | Command::PlanPart(_) => Err(Rejection::new("invalid", "plan")),
         Command::Staged(command) => staged::handle(interpreter, command, dispatch),
@@ -260,6 +265,8 @@ fn fire_timer(interpreter: &mut Interpreter, timer: Timer) {
         TimerKind::GrantExpiry { grant } => credentials::handle_grant_end(interpreter.context, &grant),
         TimerKind::VisitRemoval { instance } => visits::register::handle_removal(interpreter.context, &instance),
         TimerKind::VisitDue { visit } => visits::clock::handle_due(interpreter.context, &visit),
+        TimerKind::EntryDue { entry } => registers::clock::review(interpreter.context, &entry),
+        TimerKind::QuestionExpiry => registers::questions::expire(interpreter.context),
         TimerKind::StagedDeployExpiry { id } => staged::discard(interpreter.context.state, &id),
         TimerKind::DoorUnlocking { door } => door_control::unlocking::handle_due(interpreter.context, &door),
         TimerKind::DoorAlarm { door } => door_control::alarms::handle_due(interpreter.context, &door),

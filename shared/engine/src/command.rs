@@ -7,6 +7,7 @@ mod flows;
 mod identity;
 mod mesh;
 mod people;
+mod registers;
 mod reply;
 
 pub use access::*;
@@ -15,6 +16,7 @@ pub use flows::*;
 pub use identity::*;
 pub use mesh::*;
 pub use people::*;
+pub use registers::*;
 pub use reply::*;
 
 use crate::state::access_rules::MembersChange;
@@ -264,6 +266,7 @@ pub enum Command {
     PlanPart(PlanPart),
     /// Does nothing itself: each planned command begins with the review of leavers.
     ReviewLeavers,
+    Register(Box<RegisterCommand>),
 }
 
 impl Command {

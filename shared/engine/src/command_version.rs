@@ -125,6 +125,7 @@ impl Command {
             Self::People { .. } => spalla_shared::semantics::GOVERNANCE,
             Self::Planned { command, .. } => command.since().max(spalla_shared::semantics::PLANS),
             Self::PlanPart(_) | Self::ReviewLeavers => spalla_shared::semantics::PLANS,
+            Self::Register(_) => spalla_shared::semantics::REGISTERS,
             Self::DeclineVersion { .. } => spalla_shared::semantics::DECLINED_VERSIONS,
             Self::Press(_) => spalla_shared::semantics::BUTTONS,
             Self::ReportTimeOfDay { .. } => spalla_shared::semantics::TIME_OF_DAY,

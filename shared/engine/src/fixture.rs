@@ -132,6 +132,7 @@ fn plan(name: &str, life_safety: bool) -> Plan {
         permission: spalla_shared::verb::Verb::Start,
         button_role: Default::default(),
         stated_permission: None,
+        process: None,
         unattended: false,
     }
 }

@@ -19,7 +19,7 @@
 //! | `events`, `functions`, `erasure` | take an event in; what flows can call; take a person out of everything |
 //! | `declare`, `work` | resources with their validation and four-eyes control; what people do with work items |
 //! | `provisioning` | people and passes in other access control systems |
-//! | `visits`, `emergencies` | visits; lockdown, fire release and roll call |
+//! | `visits`, `registers`, `emergencies` | visits; entries with their stages; lockdown, fire release and roll call |
 //! | `doors` | decisions, rules, blocks, presence, interlocks, modes and device commands |
 //! | `people`, `flows` | people with their logins, badges and credentials; the interpreter and policies |
 //! | `core` | the context of an entry, effects, work items, permissions, outgoing items |
@@ -47,6 +47,7 @@ pub mod people;
 pub mod planner;
 pub mod provisioning;
 pub mod record;
+pub mod registers;
 mod rejection;
 pub mod state;
 pub mod version_order;

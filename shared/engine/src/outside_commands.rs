@@ -47,6 +47,7 @@ impl Command {
                 problem.text = text.to_string();
             }
             Self::People { change, .. } => change.edit_texts(mark),
+            Self::Register(command) => command.edit_texts(mark),
             Self::Visit(command) => command.edit_texts(mark),
             Self::Deploy { resources, .. }
             | Self::Secret(SecretCommand::Declare { resources, .. })

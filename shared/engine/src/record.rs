@@ -1,6 +1,7 @@
 //! Records that `apply` produces for history and the audit trail. They are written asynchronously; (index, ordinal) identifies a record
 //! when the log is replayed.
 
+use crate::state::register::RegisterEntry;
 use serde::{Deserialize, Serialize};
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{Actor, InstanceId, SiteId};
@@ -42,6 +43,11 @@ pub enum RecordBody {
     VisitsEnded {
         batch: u64,
         lines: Vec<String>,
+    },
+    /// An entry of a register that has left the state.
+    EntryClosed {
+        id: InstanceId,
+        entry: Arc<RegisterEntry>,
     },
 }
 

@@ -141,6 +141,14 @@ actions! {
         EffectUnknown "effect.unknown",
         EffectWithdrawn "effect.withdrawn",
     }
+    Entry "entry" {
+        EntryClosed "entry.closed",
+        EntryCorrected "entry.corrected",
+        EntryLate "entry.late",
+        EntryOpened "entry.opened",
+        EntryRepaired "entry.repaired",
+        EntrySaved "entry.saved",
+    }
     Event "event" {
         EventLate "event.late",
         EventReceived "event.received",

@@ -13,6 +13,7 @@ pub mod milestones;
 mod model;
 mod progress;
 mod shapes;
+pub mod stages;
 mod svg;
 mod text_layout;
 mod timeline;

@@ -54,6 +54,8 @@ own_events! {
     DoorOpening "spalla.door.opening",
     /// The group of a door tells the mesh group what has followed a grant.
     DoorPassage "spalla.door.passage",
+    /// Data: `{register, entry, step, stage}`; `step` is `opened`, `saved`, `stage`, `late` or `closed`.
+    EntryChanged "spalla.entry.changed",
     /// The control plane must erase a person. Its data is an `Erasure`.
     Erasure "spalla.erasure",
     FeedStopped "spalla.feed.stopped",

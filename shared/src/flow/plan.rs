@@ -3,8 +3,10 @@
 //! A plan is never stored. Each replica compiles it from the canonical JSON in the log.
 
 mod events;
+mod process;
 
 pub use events::{AttributeMatch, Correlation, EventFilter, EventSelection, ReadingChange, Until};
+pub use process::{ARRIVAL, MEASURE, Observer, Process, WAIT};
 
 use super::button::ButtonRole;
 use super::effects::Effects;
@@ -85,6 +87,8 @@ pub struct Plan {
     pub stated_permission: Option<Verb>,
     /// `spalla/business-key`: a key that is meaningful to people (a visit id, a number plate).
     pub business_key: Option<Expression>,
+    /// Of a flow with `spalla/register`.
+    pub process: Option<Process>,
     /// `spalla/event-ttl`: how long an event is retained if no task waits for it yet, in milliseconds.
     pub event_ttl_ms: u64,
     /// `spalla/start-within`: a start by the time of the schedule that is later than this is skipped, in milliseconds.
@@ -171,6 +175,16 @@ pub struct Function {
     pub input: InputSpec,
     pub output: OutputSpec,
     pub export: Option<ExportSpec>,
+}
+
+impl Task {
+    /// The name and the arguments of the function that it calls.
+    pub fn function_call(&self) -> Option<(&str, &Template)> {
+        match &self.kind {
+            TaskKind::Call(Call::Function { function, with } | Call::Simulated { function, with }) => Some((function, with)),
+            _ => None,
+        }
+    }
 }
 
 #[derive(Clone, Debug, Default)]

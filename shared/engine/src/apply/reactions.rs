@@ -12,15 +12,19 @@ use crate::flows::restore::Repetition;
 use crate::people::badges::changes as badges;
 use crate::people::credentials;
 use crate::provisioning::passes;
+use crate::record::InstanceStatus;
 use crate::state::State;
 use crate::state::credential::PassRule;
 use crate::state::effect::{Effect, Owner, Request};
 use crate::state::instance::Instance;
+use crate::state::register::RegisterEntry;
 use crate::work::alarm_handling;
-use crate::{Rejection, functions, visits};
+use crate::{Rejection, functions, registers, visits};
 use spalla_shared::device::CommandSpec;
 use spalla_shared::event::Event;
-use spalla_shared::id::{Actor, CredentialId, DeviceId, InstanceId, PersonId};
+use spalla_shared::flow::plan::{Plan, Task};
+use spalla_shared::id::{Actor, CredentialId, DeviceId, InstanceId, PersonId, SiteId};
+use spalla_shared::problem::Problem;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -119,14 +123,35 @@ impl Host for Subjects {
         orders::event_emitted(context.state, id, event);
     }
 
-    fn instance_ending(&self, context: &mut ApplyContext, id: &InstanceId) {
+    fn instance_ending(&self, context: &mut ApplyContext, id: &InstanceId, status: InstanceStatus) {
         functions::release_instance(context, id);
         visits::register::end_instance(context, id);
         orders::instance_ended(context, id);
+        registers::entries::close(context, id, status, &Actor::flow(id));
     }
 
     fn instance_cancelled(&self, context: &mut ApplyContext, instance: &Instance) {
         evacuation::instance_cancelled(context.state, instance);
+    }
+
+    fn new_entry(&self, state: &State, plan: &Plan, site: Option<&SiteId>, input: &Value, by: &Actor) -> Result<RegisterEntry, Rejection> {
+        registers::entries::for_start(state, plan, site, input, by)
+    }
+
+    fn entry_opened(&self, context: &mut ApplyContext, id: &InstanceId, entry: RegisterEntry) {
+        registers::entries::open(context, id, entry);
+    }
+
+    fn task_started(&self, context: &mut ApplyContext, id: &InstanceId, task: &Task) {
+        registers::stages::task_started(context, id, task);
+    }
+
+    fn task_completed(&self, context: &mut ApplyContext, id: &InstanceId, task: &Task, output: &Value) -> Result<(), Problem> {
+        registers::stages::task_completed(context, id, task, output)
+    }
+
+    fn event_delivered(&self, context: &mut ApplyContext, event: &Event) {
+        registers::observations::event_delivered(context, event);
     }
 }
 

@@ -130,7 +130,7 @@ impl<'a> ApplyContext<'a> {
 
     pub fn record(&mut self, body: RecordBody) {
         match &body {
-            RecordBody::Audit(_) | RecordBody::VisitsEnded { .. } => {}
+            RecordBody::Audit(_) | RecordBody::VisitsEnded { .. } | RecordBody::EntryClosed { .. } => {}
             RecordBody::InstanceStarted { .. } | RecordBody::InstanceEnded { .. } | RecordBody::Task(_) => self.changed(Topic::Instances),
         }
         let ordinal = u32::try_from(self.records.len()).unwrap_or(u32::MAX);

@@ -2,14 +2,15 @@
 
 use crate::Rejection;
 use crate::core::context::ApplyContext;
-use crate::core::permission;
+use crate::core::{fallback_recipient, permission};
 use crate::state::State;
 use crate::state::effect::Owner;
 use crate::state::index::OwnedItem;
 use crate::state::provenance::has_left;
 use crate::state::work_item::{WorkItem, WorkItemKind};
 use spalla_shared::audit::{AuditAction, WorkItemData};
-use spalla_shared::id::{Actor, InstanceId, WorkItemId};
+use spalla_shared::id::{Actor, InstanceId, SiteId, WorkItemId};
+use spalla_shared::resource::Register;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -25,6 +26,17 @@ pub(crate) fn ask_operators(context: &mut ApplyContext, title: &str, data: Value
 
 /// Opens a work item that belongs to no flow, and records that.
 pub(crate) fn open_without_flow(context: &mut ApplyContext, to: Arc<str>, kind: WorkItemKind, data: Value) -> WorkItemId {
+    open_for(context, Owner::Detached, to, kind, data)
+}
+
+/// Who gets what has stopped or is late: the owner of the register, or else the operators.
+pub(crate) fn owner_of(state: &State, register: Option<&Register>, site: Option<&SiteId>) -> Arc<str> {
+    let owner = register.and_then(|register| register.owner.as_ref()).map(|role| format!("role:{role}"));
+    fallback_recipient::recipient(state, owner.as_deref().unwrap_or(OPERATORS).into(), site, &[OPERATORS])
+}
+
+/// Opens a work item that no task has asked for, and records that.
+pub(crate) fn open_for(context: &mut ApplyContext, owner: Owner, to: Arc<str>, kind: WorkItemKind, data: Value) -> WorkItemId {
     let id = WorkItemId::new(context.new_id("work-item"));
     let (name, text) = match &kind {
         WorkItemKind::Approval { question, .. } => ("approval", question.clone()),
@@ -32,7 +44,7 @@ pub(crate) fn open_without_flow(context: &mut ApplyContext, to: Arc<str>, kind: 
     };
     let record = WorkItemData { kind: Some(name.into()), to: Some(to.clone()), text: Some(text), ..WorkItemData::default() };
     context.audit(Actor::system(), AuditAction::WorkItemCreated, id.as_str(), record.to_value());
-    open(context, WorkItem::new(id.clone(), Owner::Detached, to, kind, data, context.time_of_day()));
+    open(context, WorkItem::new(id.clone(), owner, to, kind, data, context.time_of_day()));
     id
 }
 

@@ -42,6 +42,7 @@ pub(super) fn erase(context: &mut ApplyContext, erasure: &Erasure, by: &Actor) {
     state.provenance.erase(erasure);
     drop_declarations(state, erasure);
     erase_flows(state, erasure);
+    crate::registers::personal_data::erase_open(state, erasure);
     erase_records(state, erasure);
     Index::rebuild(state);
 }

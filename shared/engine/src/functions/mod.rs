@@ -15,6 +15,7 @@ mod connection;
 pub(crate) mod device;
 mod device_list;
 mod door_mode;
+mod entry;
 mod external;
 mod human;
 mod journey;
@@ -41,7 +42,7 @@ use spalla_shared::value::Value;
 type Function = fn(&mut ApplyContext, Owner, &Caller, Arguments) -> Result<CallOutcome, Problem>;
 
 /// The implementation of each function of the catalog (`flow/catalog/functions.json`), by name.
-const FUNCTIONS: [(&str, Function); 42] = [
+const FUNCTIONS: [(&str, Function); 48] = [
     ("access.addMember", access_group::add),
     ("access.endLockdown", door_mode::end_lockdown),
     ("access.endRelease", door_mode::end_release),
@@ -61,6 +62,12 @@ const FUNCTIONS: [(&str, Function); 42] = [
     ("device.command", device::command),
     ("device.list", device_list::list),
     ("device.read", device::read),
+    ("entry.arrival", entry::observe),
+    ("entry.find", entry::find),
+    ("entry.list", entry::list),
+    ("entry.measure", entry::observe),
+    ("entry.save", entry::save),
+    ("entry.wait", entry::wait),
     ("human.approval", human::approval),
     ("human.task", human::task),
     ("notify.broadcast", external::broadcast),

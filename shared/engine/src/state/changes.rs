@@ -16,11 +16,13 @@ pub enum Topic {
     Areas,
     /// Marks of a roll call.
     Muster,
+    /// Of registers.
+    Entries,
 }
 
 impl Topic {
-    pub const ALL: [Self; 8] =
-        [Self::Visits, Self::WorkItems, Self::Devices, Self::Instances, Self::Alarms, Self::Resources, Self::Areas, Self::Muster];
+    pub const ALL: [Self; 9] =
+        [Self::Visits, Self::WorkItems, Self::Devices, Self::Instances, Self::Alarms, Self::Resources, Self::Areas, Self::Muster, Self::Entries];
 
     pub fn as_str(self) -> &'static str {
         match self {
@@ -32,6 +34,7 @@ impl Topic {
             Self::Resources => "resources",
             Self::Areas => "areas",
             Self::Muster => "muster",
+            Self::Entries => "entries",
         }
     }
 
@@ -47,6 +50,7 @@ impl Topic {
             AuditCategory::Device | AuditCategory::Gateway | AuditCategory::Lockdown | AuditCategory::Release => &[Self::Devices],
             AuditCategory::Area | AuditCategory::Site | AuditCategory::Access => &[Self::Areas],
             AuditCategory::Muster => &[Self::Muster],
+            AuditCategory::Entry => &[Self::Entries],
             _ => &[],
         }
     }
@@ -82,7 +86,7 @@ mod tests {
         for (topic, index) in Topic::ALL.into_iter().zip(10..) {
             changes.set(topic, index);
         }
-        assert_eq!(changes.since(14).collect::<Vec<_>>(), [Topic::Resources, Topic::Areas, Topic::Muster]);
+        assert_eq!(changes.since(14).collect::<Vec<_>>(), [Topic::Resources, Topic::Areas, Topic::Muster, Topic::Entries]);
         assert_eq!(Changes::all_at(3).since(2).count(), Topic::ALL.len());
         assert_eq!(Changes::all_at(3).since(3).count(), 0);
     }

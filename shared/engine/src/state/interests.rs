@@ -34,6 +34,11 @@ impl Interests {
             {
                 interests.add(selection, None);
             }
+            for observer in plan.process.iter().flat_map(|process| &process.observers) {
+                for selection in std::iter::once(&observer.signals).chain(&observer.reading) {
+                    interests.add(selection, None);
+                }
+            }
             for task in &plan.tasks {
                 if let TaskKind::Listen(listen) = &task.kind {
                     interests.add(&listen.to, Some(plan.event_ttl_ms));

@@ -51,6 +51,7 @@ pub mod precedence;
 pub mod presence;
 pub mod provenance;
 pub mod record_keys;
+pub mod register;
 pub mod relay;
 pub mod retention;
 pub mod roster;
@@ -103,6 +104,7 @@ use pending_change::PendingChange;
 use pool::PoolState;
 use presence::{AntiPassbackState, LastSeen};
 use provenance::Provenance;
+use register::{DeclaredRegisters, OpenEntries};
 use relay::RelayState;
 use retention::Retention;
 use roster::Roster;
@@ -234,6 +236,10 @@ pub struct State {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub raised_problems: BTreeMap<String, spalla_shared::health::Problem>,
     pub pools: BTreeMap<Arc<str>, PoolState>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub registers: DeclaredRegisters,
+    #[serde(default, skip_serializing_if = "OpenEntries::is_empty")]
+    pub entries: OpenEntries,
 
     pub instances: SharedMap<InstanceId, Arc<Instance>>,
     /// Open effects: without a result, and not past their deadline.
@@ -469,6 +475,8 @@ impl State {
             connection_alarms: Vec::new(),
             raised_problems: BTreeMap::new(),
             pools: BTreeMap::new(),
+            registers: BTreeMap::new(),
+            entries: OpenEntries::default(),
             instances: SharedMap::new(),
             effects: BTreeMap::new(),
             calls: CallState::default(),

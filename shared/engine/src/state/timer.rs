@@ -50,6 +50,12 @@ pub enum TimerKind {
     VisitDue {
         visit: InstanceId,
     },
+    /// An entry misses a target, or the time that it waits for has come.
+    EntryDue {
+        entry: InstanceId,
+    },
+    /// A question about an observation may be too old to act on.
+    QuestionExpiry,
     /// The proposer of a staged deploy has sent nothing for too long.
     StagedDeployExpiry {
         id: Arc<str>,
@@ -81,8 +87,8 @@ pub enum TimerKind {
 impl Timer {
     /// The log time at which it fires. What ends a validity is due at a time of day; all other timers measure durations.
     pub fn due_in_log(&self, clock: CivilClock) -> Timestamp {
-        use TimerKind::{GrantExpiry, LastDayReview, VisitDue, VisitRemoval};
-        let is_date = matches!(self.kind, GrantExpiry { .. } | VisitDue { .. } | VisitRemoval { .. } | LastDayReview);
+        use TimerKind::{EntryDue, GrantExpiry, LastDayReview, VisitDue, VisitRemoval};
+        let is_date = matches!(self.kind, EntryDue { .. } | GrantExpiry { .. } | VisitDue { .. } | VisitRemoval { .. } | LastDayReview);
         if is_date { clock.log_time(self.due) } else { self.due }
     }
 }

@@ -7,6 +7,7 @@ use super::super::settings::SettingKind;
 use super::door_tasks::{find_button_role, find_default_permission};
 use super::events::Consumer;
 use super::implied_effects::find_implied_effects;
+use super::process;
 use super::template::has_expression;
 use super::{Compiler, hash};
 use crate::flow::button::ButtonRole;
@@ -32,7 +33,7 @@ const SCHEDULE_EVERY_MIN_MS: u64 = 1_000;
 /// Versions of the DSL before 1.0.0. Flows of the official SDKs still have them.
 const PRERELEASES: [&str; 5] = ["1.0.0-alpha1", "1.0.0-alpha2", "1.0.0-alpha3", "1.0.0-alpha4", "1.0.0-alpha5"];
 
-const METADATA: [&str; 12] = [
+const METADATA: [&str; 13] = [
     "spalla/scope",
     "spalla/sites",
     "spalla/time-zone",
@@ -40,6 +41,7 @@ const METADATA: [&str; 12] = [
     "spalla/permission",
     "spalla/singleton",
     "spalla/business-key",
+    process::KEY,
     "spalla/event-ttl",
     "spalla/start-within",
     "spalla/settings",
@@ -59,6 +61,7 @@ impl Compiler {
         if let Some(settings) = document.get("metadata").and_then(|metadata| metadata.get("spalla/settings")) {
             self.read_settings(settings);
         }
+        let register = self.read_register(&document);
         self.check_evaluate(fields.get("evaluate"));
         if let Some(definitions) = fields.get("use") {
             self.read_definitions(definitions);
@@ -84,6 +87,7 @@ impl Compiler {
         let start_within_ms = self.start_window(&metadata, schedule.as_ref(), &at("spalla/start-within"));
         self.check_input_kinds(&metadata, input.schema.as_deref(), &at(input_kinds::KEY));
         let tasks = std::mem::take(&mut self.tasks).into_iter().collect::<Option<Vec<_>>>();
+        let process = self.process(register, tasks.as_deref().unwrap_or_default(), scope);
         let key = key?;
         let title = document.get("title").and_then(Value::as_str).unwrap_or(&key.name).into();
         let mut plan = Plan {
@@ -101,6 +105,7 @@ impl Compiler {
             stated_permission,
             singleton,
             business_key,
+            process,
             event_ttl_ms,
             start_within_ms,
             settings: std::mem::take(&mut self.settings),

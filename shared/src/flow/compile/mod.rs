@@ -10,6 +10,7 @@ mod door_tasks;
 mod events;
 mod http;
 mod implied_effects;
+mod process;
 mod settings;
 mod task;
 mod task_kinds;

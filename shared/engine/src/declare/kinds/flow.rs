@@ -1,13 +1,14 @@
 //! Flows in a deploy. A version never changes; `flows::versions` enables, disables and removes it.
 
-use super::{AfterDeploy, Deployable, Index, Permission, Stage, joined};
+use super::{AfterDeploy, check_declared, Deployable, Index, Permission, Stage, joined};
 use crate::core::context::ApplyContext;
+use crate::registers::checks;
 use crate::state::{Flow, State};
 use spalla_shared::connector::{Connection, Connector};
 use spalla_shared::flow::plan::{Call, FlowKey, Plan, Scope, TaskKind};
 use spalla_shared::flow::{self, check_connection_calls};
 use spalla_shared::id::Actor;
-use spalla_shared::resource::{FlowDocument, Resource, Site};
+use spalla_shared::resource::{Register, FlowDocument, Resource, Site};
 use spalla_shared::semantics::BUILDING_WORK;
 use spalla_shared::suggest;
 use spalla_shared::value::Value;
@@ -96,6 +97,27 @@ pub(super) fn check_callers(after: &AfterDeploy, connection: &str) -> Result<(),
     Ok(())
 }
 
+/// Deployed flows must still find their fields.
+pub(super) fn check_flows_of_register(after: &AfterDeploy, register: &Register) -> Result<(), String> {
+    let used = after.index::<UsedFlows>();
+    for plan in used.0.iter().filter_map(|flow| after.state.plans.get(&flow.key)) {
+        if plan.process.as_ref().is_some_and(|process| process.register == register.name) {
+            checks::check_flow(register, plan).map_err(|reason| format!("flow {} would no longer work: {reason}", plan.key))?;
+        }
+    }
+    Ok(())
+}
+
+fn check_register(after: &AfterDeploy, plan: &Plan) -> Result<(), String> {
+    let Some(process) = &plan.process else { return Ok(()) };
+    check_declared::<Register>(after, "spalla/register", &process.register)?;
+    let rival = after.state.flow_of_register(&process.register).filter(|other| after.state.current_flows.contains(&other.key));
+    if let Some(other) = rival.filter(|other| other.key.full_name() != plan.key.full_name()) {
+        return Err(format!("{} runs for the entries of `{}`; disable it first, or use another register", other.key, process.register));
+    }
+    after.get::<Register>(&process.register).map_or(Ok(()), |register| checks::check_flow(register, plan))
+}
+
 fn metadata<'a>(flow: &'a FlowDocument, key: &str) -> Option<&'a Value> {
     flow.document.get("document")?.get("metadata")?.get(key)
 }
@@ -104,6 +126,7 @@ fn metadata<'a>(flow: &'a FlowDocument, key: &str) -> Option<&'a Value> {
 fn check_calls(after: &AfterDeploy, document: &Value) -> Result<(), String> {
     let Ok(plan) = Plan::compile(document) else { return Ok(()) };
     after.settings.check_version(&plan)?;
+    check_register(after, &plan)?;
     let errors = check_connection_calls(document, &plan, &after.index::<Connectors>().0);
     if errors.is_empty() { Ok(()) } else { Err(joined(errors)) }
 }

@@ -29,6 +29,7 @@ mod policy;
 mod pool;
 mod printer;
 mod profile;
+mod register;
 mod role;
 mod schedule;
 mod settings;
@@ -81,6 +82,7 @@ macro_rules! with_kind {
             HolidayCalendar => resource::HolidayCalendar,
             Badge => resource::Badge,
             Printer => resource::Printer,
+            Register => resource::Register,
         )
     }};
     (@match $kind:expr, $type:ident, $body:expr, $($variant:ident => $struct:ty,)*) => {
@@ -117,6 +119,7 @@ pub(crate) fn deployable(resource: &Resource) -> &dyn Deployable {
         Resource::HolidayCalendar(calendar) => calendar,
         Resource::Badge(badge) => badge,
         Resource::Printer(printer) => printer,
+        Resource::Register(register) => register,
     }
 }
 

@@ -74,6 +74,12 @@ fn sample(kind: ResourceKind) -> Sample {
             user: None,
             sites: all,
         },
+        ResourceKind::Register => Sample {
+            needs: &[],
+            text: "{ kind: register, name: permit, owner: guard, key: number, fields: [ { name: number }, { name: until, type: day } ] }",
+            user: None,
+            sites: all,
+        },
         ResourceKind::Printer => Sample {
             needs: &["{ kind: site, name: hq }"],
             text: "{ kind: printer, name: desk, site: hq, address: 'zpl://printer.example.com', width_mm: 101.6, length_mm: 50 }",

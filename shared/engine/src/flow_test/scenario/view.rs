@@ -47,7 +47,7 @@ pub fn trace(records: &[Record]) -> Vec<String> {
                 let data = if task.data.is_null() { String::new() } else { format!(": {}", truncated(&task.data)) };
                 lines.push(format!("{at} {flow} {} {}{data}", task.reference, task.event));
             }
-            RecordBody::Audit(_) | RecordBody::VisitsEnded { .. } => {}
+            RecordBody::Audit(_) | RecordBody::VisitsEnded { .. } | RecordBody::EntryClosed { .. } => {}
         }
     }
     let skipped = lines.len().saturating_sub(TRACE_LEN_MAX);

@@ -149,6 +149,7 @@ impl Scope<'_> {
             "secrets" => Value::object(self.plan.secrets.iter().map(|name| (name, Value::from(format!("secret:{name}"))))),
             "authorization" => self.token.top_task().and_then(|frame| frame.authorization.as_deref().cloned()).unwrap_or_default(),
             "output" => Value::Null,
+            "entry" => self.state.entries.by_id.get(self.id)?.values.clone(),
             "local" => local_time::local(self.state, self.plan, instance.site.as_ref()),
             "sites" => local_time::sites(self.state),
             _ if self.plan.uses_settings => {

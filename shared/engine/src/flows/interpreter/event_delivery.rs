@@ -42,6 +42,9 @@ impl Interpreter<'_, '_> {
         if self.context.state.group.site().is_some_and(|site| audience::is_for_other_sites(self.context.state, &site, event)) {
             return;
         }
+        if is_current && !self.context.state.registers.is_empty() {
+            self.host.event_delivered(self.context, event);
+        }
         let mut consumed_by = self.offer_to_listeners(event);
         if is_current || (self.context.state.rules().raises_late_alarms() && event.kind.starts_with(DEVICE_EVENTS)) {
             consumed_by.extend(self.start_scheduled(event, !is_current));
@@ -81,12 +84,15 @@ impl Interpreter<'_, '_> {
     /// Offers the early events to a token that has just started to listen, in log order.
     pub fn offer_early_events(&mut self, id: &InstanceId, number: u32, subscription: u32) {
         let (now, Some(from)) = (self.context.now, self.instance(id).map(|instance| instance.events_from)) else { return };
+        // What a device has observed before a step of an entry began is not about that step.
+        let ignores_devices = self.context.state.entries.by_id.contains_key(id);
         let early = std::mem::take(&mut self.context.state.early_events);
         let mut kept = Vec::with_capacity(early.len());
         for mut candidate in early {
             let is_candidate = candidate.index >= from && now < candidate.expires_at && !candidate.consumed_by.contains(id);
+            let is_ignored = ignores_devices && candidate.event.source_device().is_some();
             // The type is checked first because it is cheap, and most early events are for other listeners.
-            if is_candidate && self.listens_to(id, number, subscription, &candidate.event.kind) {
+            if is_candidate && !is_ignored && self.listens_to(id, number, subscription, &candidate.event.kind) {
                 let attributes = event_value(self.context.state, &candidate.event);
                 if self.offer(id, number, subscription, &attributes, &mut StaticMatches::new()) {
                     candidate.consumed_by.insert(id.clone());

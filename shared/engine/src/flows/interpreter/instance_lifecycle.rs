@@ -78,7 +78,12 @@ impl Interpreter<'_, '_> {
         let id = InstanceId::from(self.context.new_id("instance"));
         let start = Start { plan: &plan, id: &id, site: site.as_ref() };
         let input = self.flow_input(start, &new.input).map_err(invalid)?;
+        let entry = match plan.process {
+            Some(_) => Some(self.host.new_entry(self.context.state, &plan, site.as_ref(), &input, &new.by)?),
+            None => None,
+        };
         let business_key = self.evaluate_key(start, plan.business_key.as_ref(), &input).map_err(invalid)?;
+        let business_key = business_key.or_else(|| Some(entry.as_ref()?.label.clone()));
         let singleton = self.evaluate_key(start, plan.singleton.as_ref(), &input).map_err(invalid)?;
         if let Some(key) = &singleton
             && let Some(running) = self.context.state.index.singleton_instance(&new.flow, key).cloned()
@@ -149,6 +154,9 @@ impl Interpreter<'_, '_> {
             by: new.by.clone(),
         });
         self.context.audit(new.by, AuditAction::InstanceStarted, id.as_str(), Value::object([("flow", Value::from(new.flow.to_string()))]));
+        if let Some(entry) = entry {
+            self.host.entry_opened(self.context, &id, entry);
+        }
         self.host.instance_started(self.context, &id);
         self.emit_instance_event(&id, "started", Value::Null);
         self.queue.push_back((id.clone(), number));
@@ -261,7 +269,7 @@ impl Interpreter<'_, '_> {
                 self.end_frames(&mut cursor, 0, "cancelled", &Value::Null);
             }
         }
-        self.host.instance_ending(self.context, id);
+        self.host.instance_ending(self.context, id, status);
         let Some(instance) = self.context.state.instances.remove(id) else { return };
         self.context.state.index.remove_instance(&instance);
         if let Some(timeout) = &instance.timeout {

@@ -10,9 +10,12 @@ mod document_function;
 mod evaluate;
 mod event_delivery;
 mod host;
+mod incident_work;
 mod instance_lifecycle;
 mod lifecycle_events;
+mod new_version;
 pub(crate) mod operator_action;
+mod repair;
 mod scheduled_start;
 mod task;
 mod task_lifecycle;
@@ -21,6 +24,7 @@ mod unwind;
 pub(crate) use evaluate::check_size;
 pub(crate) use host::Host;
 pub(crate) use instance_lifecycle::NewInstance;
+pub(crate) use new_version::next_in_version;
 pub(crate) use task::start_problem;
 
 use crate::core::context::ApplyContext;
@@ -127,6 +131,9 @@ impl<'a, 's> Interpreter<'a, 's> {
     /// Passes a result to the token that waits for it. It is late if the token's generation has changed.
     fn handle_result(&mut self, owner: &Owner, result: Result<Value, Problem>) {
         let Owner::Token { instance, token: number, generation } = owner else { return };
+        if self.is_about_incident(owner) {
+            return self.incident_answered(instance, *number, &result.unwrap_or_default());
+        }
         let next = match result {
             Ok(value) => NextStep::Done { value },
             Err(problem) => NextStep::Fail { problem: Box::new(problem), raised: false },

@@ -1,16 +1,14 @@
 //! Operator actions on an instance: cancel, suspend, resume, set its context, trust it after a restore, and retry or skip the task with the incident.
 
-use super::{CONTEXT_SIZE_MAX, Cursor, Interpreter, VALUE_SIZE_MAX, check_size};
+use super::{CONTEXT_SIZE_MAX, Interpreter, VALUE_SIZE_MAX, check_size};
 use crate::Rejection;
 use crate::command::{Accepted, OperatorAction, Reply};
 use crate::core::trace;
 use crate::flows::{policy, restore};
 use crate::record::InstanceStatus;
-use crate::state::instance::{Frame, NextStep, Wait};
+use crate::state::instance::Wait;
 use spalla_shared::audit::AuditAction;
-use spalla_shared::flow::plan::Then;
 use spalla_shared::id::{Actor, InstanceId};
-use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 
 /// Rejected with `not-found`, `conflict` (no incident, not suspended) or `limit` (a value is too large).
@@ -110,44 +108,23 @@ fn trace_current_tasks(interpreter: &mut Interpreter, id: &InstanceId, event: &s
     }
 }
 
-/// Takes out the token with the oldest incident.
-fn take_incident_token(interpreter: &mut Interpreter, id: &InstanceId) -> Option<Cursor> {
-    let number = interpreter.instance(id)?.incident.as_ref()?.token;
-    let mut cursor = interpreter.take_token(id, number)?;
-    cursor.token.generation = interpreter.next_serial(id);
-    Some(cursor)
-}
-
-/// Restarts the task with the incident from its raw input.
+/// Restarts the task with the oldest incident from its raw input.
 fn retry(interpreter: &mut Interpreter, id: &InstanceId) {
     if let Some(instance) = interpreter.instance_mut(id) {
         restore::record_retry(instance);
     }
-    let Some(mut cursor) = take_incident_token(interpreter, id) else { return };
-    interpreter.trace(&cursor, "retrying", Value::Null);
-    let next = match cursor.top() {
-        Some(frame) => {
-            let next = NextStep::Enter { task: frame.task, input: frame.raw_input.clone() };
-            let keep = cursor.token.frames.len() - 1;
-            interpreter.remove_frames(&mut cursor, keep);
-            next
-        }
-        None => {
-            NextStep::Fail { problem: Box::new(Problem::standard("runtime", 500, "the token has no current task to retry")), raised: false }
-        }
-    };
-    interpreter.resume_with(cursor, next);
+    if let Some(token) = oldest_incident(interpreter, id) {
+        interpreter.restart_task(id, token);
+    }
 }
 
-/// Continues after the task with the incident, as if it had returned `output`.
+/// Continues after the task with the oldest incident, as if it had returned `output`.
 fn skip(interpreter: &mut Interpreter, id: &InstanceId, output: &Value) {
-    let Some(mut cursor) = take_incident_token(interpreter, id) else { return };
-    let plan = cursor.plan.clone();
-    let then = cursor.top().and_then(|frame| plan.task(frame.task)).map_or(Then::Continue, |task| task.then.clone());
-    interpreter.trace(&cursor, "skipped", output.clone());
-    if matches!(cursor.token.frames.last(), Some(Frame::Task(_))) {
-        let keep = cursor.token.frames.len() - 1;
-        interpreter.remove_frames(&mut cursor, keep);
+    if let Some(token) = oldest_incident(interpreter, id) {
+        interpreter.skip_task(id, token, output);
     }
-    interpreter.resume_after(cursor, &then, output.clone());
+}
+
+fn oldest_incident(interpreter: &Interpreter, id: &InstanceId) -> Option<u32> {
+    Some(interpreter.instance(id)?.incident.as_ref()?.token)
 }

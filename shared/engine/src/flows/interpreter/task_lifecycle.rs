@@ -43,6 +43,9 @@ impl Interpreter<'_, '_> {
             Ok(true) => {
                 let input = cursor.top().map(|frame| value_or_size(&frame.input)).unwrap_or_default();
                 self.trace(&cursor, "started", Value::object([("kind", Value::from(kind_name(&task.kind))), ("input", input)]));
+                if plan.process.is_some() {
+                    self.host.task_started(self.context, &cursor.id, task);
+                }
                 self.run_before_extensions(cursor, 0)
             }
             Ok(false) => {
@@ -239,6 +242,11 @@ impl Interpreter<'_, '_> {
     fn complete_task(&mut self, mut cursor: Cursor, raw: Value) -> Step {
         let Some((plan, id, _)) = cursor.task() else { return cursor.internal_error("an output without its task") };
         let Some(task) = plan.task(id) else { return cursor.internal_error("the plan has no such task") };
+        if plan.process.is_some()
+            && let Err(problem) = self.host.task_completed(self.context, &cursor.id, task, &raw)
+        {
+            return cursor.fail(problem);
+        }
         let output = match self.transform_output(&cursor, &task.output, task.export.as_ref(), raw) {
             Ok(output) => output,
             Err(problem) => return cursor.fail(problem),
@@ -285,6 +293,9 @@ impl Interpreter<'_, '_> {
 
     /// Continues after a task with the next one, as `then` defines.
     pub fn continue_after(&mut self, mut cursor: Cursor, then: &Then, value: Value) -> Step {
+        if let Some(task) = self.take_new_version(&mut cursor, then) {
+            return Step::Continue(cursor, NextStep::Enter { task, input: value });
+        }
         let plan = cursor.plan.clone();
         let Some(Frame::List { list, index }) = cursor.token.frames.last_mut() else {
             return cursor.internal_error("a task without its list");

@@ -62,11 +62,12 @@ impl Interpreter<'_, '_> {
         Step::Parked
     }
 
-    fn open_incident(&mut self, cursor: Cursor, problem: Problem) {
+    fn open_incident(&mut self, mut cursor: Cursor, problem: Problem) {
         self.trace(&cursor, "incident", problem.to_value());
         let (id, subject) = (cursor.id.clone(), format!("{}{}", cursor.id, problem.instance.as_deref().unwrap_or_default()));
         self.context.audit(Actor::flow(&id), AuditAction::InstanceIncident, subject, problem.to_value());
         self.report_incident(&cursor, &problem);
+        self.ask_owner(&mut cursor, &problem);
         let at = self.context.now;
         self.park(cursor, Wait::Incident { at, problem: Box::new(problem) });
     }
@@ -173,7 +174,8 @@ impl Interpreter<'_, '_> {
                 }
                 self.end_instance(child, InstanceStatus::Cancelled, Value::Null, None);
             }
-            Wait::Ready(_) | Wait::Events | Wait::Join | Wait::Incident { .. } => {}
+            Wait::Incident { .. } => self.withdraw_question(&owner),
+            Wait::Ready(_) | Wait::Events | Wait::Join => {}
         }
     }
 

@@ -18,6 +18,11 @@ impl Rules {
         self.0 >= 4
     }
 
+    /// An incident is a work item of the flow's owner. Before, it showed only in lists.
+    pub fn incidents_are_work(self) -> bool {
+        self.0 >= 4
+    }
+
     /// An event of a device that arrives late starts the flows with the effect `alarm`. Before, it started no flow.
     pub fn raises_late_alarms(self) -> bool {
         self.0 >= 4

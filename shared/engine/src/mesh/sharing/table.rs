@@ -129,6 +129,7 @@ table! {
         flows, settings, profiles, devices, areas, people, access_rules, badges, sites, organisation, roles, policies, connectors,
         connections;
     Mesh [Way::Copy(Subject::Declarations), Way::Copy(Subject::Lease)]: mesh_mirror;
+    Mesh [Way::Copy(Subject::Declarations)]: registers;
     Mesh [Way::Copy(Subject::Erasures)]: erasures;
     // The building queues the whole visit after each change, and the mesh group queues requests.
     Site [Way::Queue, Way::Copy(Subject::LostVisits)]: visits, lost_visits;
@@ -148,6 +149,8 @@ table! {
     // Whether the mesh group evacuates the building is reported by a task of its own, because a release must wait for no other transfer.
     Site []: door_modes;
     Site []: incarnation, switch_point, door_control, ledgers;
+    // Gateways read them in their replicas of the site groups, and exchange the closed ones.
+    Site []: entries;
     // A presentation carries what the mesh group knows about its credential and its door, as an `AccessSnapshot`.
     Each []: credentials, grants, device_commands;
     // A building raises its own problems only while the mesh group has no leader.

@@ -42,6 +42,9 @@ impl Interpreter<'_, '_> {
         if let Some(problem) = self.held_after_restore(&cursor, function, || self.host.repetition(self.context.state, &call, function)) {
             return self.hold_task(cursor, problem);
         }
+        if let Some(problem) = self.held_as_repetition(&cursor, |this| this.acts_outside(&call, function)) {
+            return self.hold_task(cursor, problem);
+        }
         let owner = self.new_owner(&mut cursor);
         let (id, number) = (cursor.id.clone(), cursor.number);
         let wait_count = self.instance(&id).map_or(0, |instance| instance.wait_count);
@@ -55,6 +58,11 @@ impl Interpreter<'_, '_> {
             instance.wait_count = wait_count;
         }
         step
+    }
+
+    fn acts_outside(&self, call: &Caller, function: &str) -> bool {
+        matches!(function, "device.command" | "sheet.appendRow")
+            || self.host.repetition(self.context.state, call, function) != Repetition::Harmless
     }
 
     fn held_after_restore(&self, cursor: &Cursor, name: &str, repetition: impl FnOnce() -> Repetition) -> Option<Problem> {
@@ -100,6 +108,9 @@ impl Interpreter<'_, '_> {
         let fields = [("function", Value::from("http")), ("method", Value::String(request.method.clone()))];
         self.trace(&cursor, "called", Value::object(fields.into_iter().chain([("uri", Value::String(request.uri.clone()))])));
         if let Some(problem) = self.held_after_restore(&cursor, &request.uri, || Repetition::of_http(&request)) {
+            return self.hold_task(cursor, problem);
+        }
+        if let Some(problem) = self.held_as_repetition(&cursor, |_| request.opens || !matches!(&*request.method, "get" | "head" | "options")) {
             return self.hold_task(cursor, problem);
         }
         let now = self.context.now;

@@ -1,0 +1,69 @@
+//! An entry takes the current version of its flow when it enters a stage. Its state is its fields, so only its position has to be found
+//! again, by the names of the top-level tasks.
+
+use super::{Cursor, Interpreter};
+use crate::state::instance::{Frame, TaskList};
+use spalla_shared::audit::AuditAction;
+use spalla_shared::diagram::stages::Stage;
+use spalla_shared::flow::plan::{Plan, TaskId, TaskKind, Then};
+use spalla_shared::id::Actor;
+use spalla_shared::small_map::SmallMap;
+use spalla_shared::value::Value;
+
+impl Interpreter<'_, '_> {
+    /// To be called between two tasks. Returns the next task if the instance has moved to another version.
+    pub(super) fn take_new_version(&mut self, cursor: &mut Cursor, then: &Then) -> Option<TaskId> {
+        let register = &cursor.plan.process.as_ref()?.register;
+        let [Frame::List { list: TaskList::Root, index }] = cursor.token.frames.as_slice() else { return None };
+        let state = &*self.context.state;
+        let old = cursor.plan.clone();
+        let current = state.current_flows.iter().find(|key| key.namespace == old.key.namespace && key.name == old.key.name)?;
+        let new = state.plans.get(current).filter(|new| new.key != old.key && new.runs_in(&state.group))?.clone();
+        let site = state.site_of_instance(&cursor.id);
+        // After a restore, the questions about calls belong to the tasks of the old version.
+        let is_in_doubt = self.instance(&cursor.id)?.lineage.doubt.is_some();
+        if new.process.as_ref()?.register != *register || is_in_doubt || !state.missing_settings(&new.key, site.as_ref()).is_empty() {
+            return None;
+        }
+        let position = next_in_version(&old, *index as usize, then, &new)?;
+        let task = *new.root.get(position)?;
+        Stage::of(new.task(task)?)?;
+
+        let instance = self.instance_mut(&cursor.id)?;
+        instance.flow = new.key.clone();
+        instance.lineage.reach = instance.reach();
+        instance.event_reach = SmallMap::default();
+        // The key of a call derives from the number of its task and its run. No task of the new version may get a key that was used.
+        if let Some(runs) = instance.task_runs.values().copied().max() {
+            for task in new.tasks.iter().filter(|task| matches!(task.kind, TaskKind::Call(_) | TaskKind::Run(_))) {
+                instance.task_runs.insert(task.id, runs);
+            }
+        }
+        if let Some(run) = self.context.state.run_mut(&cursor.id) {
+            run.hold_repetitions();
+        }
+        let data = Value::object([("action", Value::from("version")), ("flow", Value::from(new.key.to_string()))]);
+        self.context.audit(Actor::system(), AuditAction::EntryRepaired, cursor.id.as_str(), data);
+        cursor.token.frames = vec![Frame::List { list: TaskList::Root, index: u32::try_from(position).ok()? }];
+        cursor.plan = new;
+        Some(task)
+    }
+}
+
+/// The position in `new` of what follows the top-level task that is at `position` in `old`, and has ended with `then`.
+pub(crate) fn next_in_version(old: &Plan, position: usize, then: &Then, new: &Plan) -> Option<usize> {
+    let find = |task: TaskId| {
+        let name = &old.task(task)?.name;
+        new.root.iter().position(|task| new.task(*task).is_some_and(|task| task.name == *name))
+    };
+    match then {
+        Then::Task(target) => find(*target),
+        Then::Continue => {
+            let position = find(*old.root.get(position)?)?;
+            // The new version may leave that task in another way.
+            let task = new.task(*new.root.get(position)?)?;
+            (task.then == Then::Continue).then_some(position + 1)
+        }
+        Then::Exit | Then::End => None,
+    }
+}

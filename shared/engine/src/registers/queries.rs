@@ -1,0 +1,94 @@
+//! What gateways read of registers and open entries.
+
+use super::values;
+use crate::core::permission;
+use crate::flows::interpreter::next_in_version;
+use crate::state::State;
+use crate::state::instance::{Frame, TaskList};
+use crate::state::register::{DeclaredRegisters, RegisterEntry};
+use spalla_shared::flow::plan::{Plan, Then};
+use spalla_shared::id::{InstanceId, RoleName, SiteId};
+use spalla_shared::problem::Problem;
+use spalla_shared::resource::Register;
+use spalla_shared::time_zone::AppliedTimeZone;
+use spalla_shared::value::Value;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+impl State {
+    pub fn declared_registers(&self) -> &DeclaredRegisters {
+        &self.registers
+    }
+
+    pub fn open_entry(&self, id: &InstanceId) -> Option<&Arc<RegisterEntry>> {
+        self.entries.by_id.get(id)
+    }
+
+    pub fn open_entries(&self) -> impl Iterator<Item = (&InstanceId, &Arc<RegisterEntry>)> {
+        self.entries.by_id.iter()
+    }
+
+    pub fn entries_of<'a>(&'a self, register: &'a str) -> impl Iterator<Item = (&'a InstanceId, &'a Arc<RegisterEntry>)> {
+        self.open_entries().filter(move |(_, entry)| *entry.register == *register)
+    }
+
+    /// The open entries of a building, by [`Self::key_form`].
+    pub fn entries_by_key<'a>(
+        &'a self,
+        register: &'a Register,
+        site: Option<&SiteId>,
+    ) -> BTreeMap<String, (&'a InstanceId, &'a Arc<RegisterEntry>)> {
+        let here = self.entries_of(&register.name).filter(|(_, entry)| entry.site.as_ref() == site);
+        here.map(|(id, entry)| (Self::key_form(register, &entry.values), (id, entry))).collect()
+    }
+
+    /// Equal for all spellings of a key.
+    pub fn key_form(register: &Register, values: &Value) -> String {
+        register.field(&register.key).zip(values.get(&register.key)).map(|(field, value)| field.search_form(value)).unwrap_or_default()
+    }
+
+    /// The current version of the flow that runs for each entry, or else a disabled one.
+    pub fn flow_of_register(&self, register: &str) -> Option<&Arc<Plan>> {
+        let plans = self.plans.values().filter(|plan| plan.process.as_ref().is_some_and(|process| *process.register == *register));
+        plans.max_by_key(|plan| self.current_flows.contains(&plan.key))
+    }
+
+    /// Why the flow of an entry has stopped.
+    pub fn problem_of_entry(&self, id: &InstanceId) -> Option<&Problem> {
+        Some(&self.instances.get(id)?.incident.as_ref()?.problem)
+    }
+
+    pub fn time_zone_of_entries(&self, site: Option<&SiteId>) -> AppliedTimeZone {
+        values::zone_of(self, site)
+    }
+
+    pub fn has_any_role(&self, person: &str, roles: &[&RoleName], site: Option<&SiteId>) -> bool {
+        let person = self.people.get(person).filter(|person| person.is_active());
+        person.is_some_and(|person| roles.iter().any(|role| permission::holds(self, person, role, site)))
+    }
+
+    /// Of the entries that run another version of the flow: how many there are, and how many of them will come to a step that `new` adds.
+    pub fn entries_before_new_steps(&self, new: &Plan) -> (usize, usize) {
+        let (mut running, mut before) = (0, 0);
+        for instance in self.entries.by_id.keys().filter_map(|id| self.instances.get(id)) {
+            let Some(old) = self.plans.get(&instance.flow).filter(|old| old.key != new.key && old.key.full_name() == new.key.full_name()) else {
+                continue;
+            };
+            running += 1;
+            let mut frames = instance.tokens.values().flat_map(|token| &token.frames);
+            let position = frames.find_map(|frame| if let Frame::List { list: TaskList::Root, index } = frame { Some(*index) } else { None });
+            let Some(next) = position.and_then(|position| next_in_version(old, position as usize, &Then::Continue, new)) else { continue };
+            let known: BTreeSet<&Arc<str>> = old.tasks.iter().map(|task| &task.name).collect();
+            let mut ahead = new.root.iter().skip(next).filter_map(|task| new.task(*task));
+            before += usize::from(ahead.any(|task| !known.contains(&task.name)));
+        }
+        (running, before)
+    }
+}
+
+/// The forms in which a typed text can be part of [`RegisterEntry::search`].
+pub fn search_forms(register: &Register, typed: &str) -> Vec<String> {
+    let typed = Value::from(typed);
+    let forms = register.fields.iter().filter(|field| values::is_searched(field)).map(|field| field.search_form(&typed));
+    forms.filter(|form| !form.is_empty()).collect::<BTreeSet<_>>().into_iter().collect()
+}
