@@ -136,6 +136,27 @@ CREATE TABLE IF NOT EXISTS visits (
 );
 ";
 
+/// `body` is the JSON of a `RegisterEntry`, and the other columns repeat parts of it. `entry_erasures`: up to which `number` each erasure
+/// has searched. A list and a search read only the index `entries_by_time`.
+const ENTRY_TABLES: &str = "
+CREATE TABLE IF NOT EXISTS entries (
+    number INTEGER PRIMARY KEY AUTOINCREMENT,
+    id TEXT NOT NULL UNIQUE,
+    register TEXT NOT NULL,
+    site TEXT NOT NULL,
+    listed_at INTEGER NOT NULL,
+    closed_at INTEGER NOT NULL,
+    is_late INTEGER NOT NULL,
+    is_expired INTEGER NOT NULL,
+    search TEXT NOT NULL,
+    body TEXT NOT NULL
+);
+CREATE INDEX IF NOT EXISTS entries_by_time ON entries (register, listed_at, id, site, is_late, search);
+CREATE INDEX IF NOT EXISTS entries_by_end ON entries (closed_at, id);
+CREATE INDEX IF NOT EXISTS entries_to_expire ON entries (register, closed_at) WHERE is_expired = 0;
+CREATE TABLE IF NOT EXISTS entry_erasures (pseudonym TEXT PRIMARY KEY, number INTEGER NOT NULL) WITHOUT ROWID;
+";
+
 /// An id is never used twice, because the mentions of a damaged block outlive it. The index has the whole head of a block.
 const TRAIL_TABLES: &str = "
 CREATE TABLE blocks (
@@ -199,6 +220,7 @@ pub fn open_for_writing(path: &Path) -> Result<Connection, HistoryError> {
     }
     connection.execute_batch(ERASURES_TABLE).map_err(file)?;
     connection.execute_batch(VISITS_TABLE).map_err(file)?;
+    connection.execute_batch(ENTRY_TABLES).map_err(file)?;
     indexes::update(&connection).map_err(file)?;
     for (column, kind) in [("site", "TEXT"), ("started_index", "INTEGER")] {
         if !instances_have(&connection, column).map_err(file)? {

@@ -275,6 +275,7 @@ impl Writer {
         }
         write_audit(&transaction, &entries)?;
         super::visits::write(&transaction, &entries)?;
+        super::entries::write(&transaction, &entries)?;
         instances::write(&transaction, &entries)?;
         traces::write(&transaction, &entries)?;
         // Any other job ends its batch, so it comes after all entries.

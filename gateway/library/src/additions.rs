@@ -25,7 +25,7 @@ pub fn default_flows(state: &State) -> Vec<&'static Item> {
 }
 
 /// What `resources` refer to, and neither they nor the mesh have: the profiles of devices, the connectors of connections, the flows of
-/// settings, and the flows that flows run. Rejected with `invalid` if a name is a misspelled one of the library.
+/// settings, and the registers and flows of flows. Rejected with `invalid` if a name is a misspelled one of the library.
 pub fn missing(state: &State, resources: &[Resource]) -> Result<Vec<Resource>, Rejection> {
     let mut present: BTreeSet<(Kind, String)> = resources.iter().filter_map(provided).collect();
     let mut open: Vec<&Resource> = resources.iter().collect();
@@ -47,7 +47,9 @@ pub fn missing(state: &State, resources: &[Resource]) -> Result<Vec<Resource>, R
             present.insert((kind, name));
         }
     }
-    Ok(added)
+    let mut registers = crate::registers::missing(state, resources.iter().chain(&added));
+    registers.append(&mut added);
+    Ok(registers)
 }
 
 /// Puts what is [`missing`] in front of `resources`.

@@ -8,6 +8,7 @@
 
 mod additions;
 mod item;
+mod registers;
 
 pub use additions::{DEFAULT_FLOWS, add_missing, default_flows, missing};
 pub use item::{Item, Kind, connector, connectors, find, items, profile};

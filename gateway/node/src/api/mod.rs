@@ -19,6 +19,7 @@ mod pagination;
 pub mod people;
 pub mod problems;
 pub mod records;
+pub mod registers;
 mod request_span;
 pub mod resources;
 mod sight;
@@ -146,6 +147,7 @@ fn routes() -> Routes {
         people::routes(),
         problems::routes(),
         records::routes(),
+        registers::routes(),
         resources::routes(),
         systems::routes(),
     ];

@@ -14,7 +14,7 @@ use spalla_consensus::{GroupRef, Mesh};
 use spalla_engine::Command;
 use spalla_engine::erasure::retention;
 use spalla_engine::state::retention::DAY_MS;
-use spalla_history::{History, HistoryError, ScopedErasure, Stubs};
+use spalla_history::{EntryRules, History, HistoryError, ScopedErasure, Stubs};
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
@@ -52,6 +52,7 @@ pub struct Erasures {
     at_sites: Vec<(GroupId, Erasure)>,
     expiries: Vec<Erasure>,
     stubs: Stubs,
+    entries: Arc<EntryRules>,
     now: Timestamp,
 }
 
@@ -60,7 +61,8 @@ impl Erasures {
         let Some(mesh) = groups.iter().find(|group| *group.id() == GroupId::mesh()) else { return Self::default() };
         let people: std::collections::BTreeMap<_, _> =
             mesh.state().read().all_erasures().map(|erasure| (erasure.pseudonym.clone(), erasure.clone())).collect();
-        let mut all = Self { stubs: Stubs::of(&mesh.state().read()), now: mesh.now(), ..Self::default() };
+        let entries = Arc::new(EntryRules::of(&mesh.state().read()));
+        let mut all = Self { entries, stubs: Stubs::of(&mesh.state().read()), now: mesh.now(), ..Self::default() };
         for group in groups {
             let state = group.state().read();
             all.expiries.extend(state.closed_expiries().cloned());
@@ -77,7 +79,8 @@ impl Erasures {
     pub fn erase_from(&self, history: &History) -> Result<usize, HistoryError> {
         let everywhere = self.people.iter().chain(&self.expiries).map(|erasure| ScopedErasure { erasure, site: None });
         let at_sites = self.at_sites.iter().map(|(site, erasure)| ScopedErasure { erasure, site: Some(site) });
-        Ok(history.follow_stubs(&self.stubs)? + history.erase_all(&everywhere.chain(at_sites).collect::<Vec<_>>(), self.now)?)
+        let changed = history.follow_stubs(&self.stubs)? + history.erase_from_entries(&self.entries)?;
+        Ok(changed + history.erase_all(&everywhere.chain(at_sites).collect::<Vec<_>>(), self.now)?)
     }
 }
 

@@ -37,7 +37,7 @@ use anyhow::{Context, Result, bail};
 use spalla_broker::rpc::Tls;
 use spalla_broker::server::{Addresses, Broker};
 use spalla_consensus::{Engine, Gateway, GroupPlacement, GroupRef, Mesh, MeshConfig, RecordSink, span};
-use spalla_history::{BACKFILL_PREFIX, BackfillService, History, VISITS_PREFIX, VisitService, fetch_visits};
+use spalla_history::{BACKFILL_PREFIX, BackfillService, ENTRIES_PREFIX, EntryService, History, VISITS_PREFIX, VisitService, fetch_visits, keep_entries};
 use spalla_service::process::{prepare_process, stop_signal};
 use spalla_service::single_sign_on::SingleSignOn;
 use spalla_service::tasks::Tasks;
@@ -256,6 +256,8 @@ async fn serve(
     mesh.register(BACKFILL_PREFIX, Arc::new(BackfillService(history.reader())));
     mesh.register(VISITS_PREFIX, Arc::new(VisitService(history.reader())));
     tasks.spawn("ended visits", fetch_visits(history.clone(), Arc::downgrade(&mesh), group.clone()));
+    mesh.register(ENTRIES_PREFIX, Arc::new(EntryService(history.reader())));
+    tasks.spawn("closed entries", keep_entries(history.clone(), Arc::downgrade(&mesh), group.clone(), config.site.clone()));
     if let Some(collector) = &collector
         && let Some(ended) = span::start_recording(collector.sample_percent)
     {

@@ -24,7 +24,7 @@ const UPLOAD_SIZE_MAX: usize = 32 * 1024 * 1024;
 
 /// A field, and the headings that people give its column, separated by `|`. Of two columns for one field, the one whose heading comes first
 /// is taken.
-pub type ListColumn = (&'static str, &'static str);
+pub type ListColumn<'a> = (&'static str, &'a str);
 
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ListOptions<'a> {

@@ -32,7 +32,7 @@ pub(crate) fn for_start(state: &State, plan: &Plan, site: Option<&SiteId>, input
     check_room(state, 1)?;
     let is_field = |name: &str| name != "site" && (plan.input.schema.is_none() || register.field(name).is_some());
     let given = input.as_object().map(|given| Value::object(given.iter().filter(|(name, _)| is_field(name)).map(|(name, value)| (name, value.clone()))));
-    let site = state.group.site().or_else(|| site.cloned()).or_else(|| state.group.default_site()).or_else(|| state.only_site());
+    let site = state.group.site().or_else(|| site.cloned()).or_else(|| state.group.default_site());
     let mut entry = build(state, &register, site, given.as_ref().unwrap_or(input), by).map_err(|reason| Rejection::new("invalid", reason))?;
     entry.run = Some(Box::default());
     if register.stage_before_start().is_some() {

@@ -1,6 +1,7 @@
 //! What gateways read of registers and open entries.
 
 use super::values;
+use crate::core::local_time::AppliedTimeZone;
 use crate::core::permission;
 use crate::flows::interpreter::next_in_version;
 use crate::state::State;
@@ -10,7 +11,6 @@ use spalla_shared::flow::plan::{Plan, Then};
 use spalla_shared::id::{InstanceId, RoleName, SiteId};
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::Register;
-use spalla_shared::time_zone::AppliedTimeZone;
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

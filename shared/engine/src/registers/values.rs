@@ -1,6 +1,6 @@
 //! The values of an entry, and what is derived from them: formulas, the label, and the text that a search reads.
 
-use crate::core::local_time;
+use crate::core::local_time::{self, AppliedTimeZone};
 use crate::entry_budget::EntryBudget;
 use crate::state::State;
 use crate::state::register::{ChangedValue, RegisterEntry};
@@ -9,7 +9,7 @@ use spalla_shared::field::{Field, FieldType, Locale};
 use spalla_shared::id::SiteId;
 use spalla_shared::resource::Register;
 use spalla_shared::time::Timestamp;
-use spalla_shared::time_zone::{AppliedTimeZone, TimeZoneRules, WallTime};
+use spalla_shared::time_zone::{TimeZoneRules, WallTime};
 use spalla_shared::value::Value;
 use std::sync::Arc;
 

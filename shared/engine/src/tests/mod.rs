@@ -22,6 +22,7 @@ mod problems;
 mod random_commands;
 mod reading_changes;
 pub(crate) mod recording;
+mod registers;
 mod runtime_arguments;
 mod settings;
 mod site_pools;

@@ -10,7 +10,7 @@ mod requests;
 pub mod scenarios;
 pub mod settings;
 mod sources;
-mod start_input;
+pub(super) mod start_input;
 mod start_rights;
 pub mod versions;
 pub mod work_item_links;

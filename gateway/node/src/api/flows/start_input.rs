@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 const CHOICES_MAX: usize = 500;
 
 /// One person's input for one flow.
-pub(super) struct StartInput<'a> {
+pub(in crate::api) struct StartInput<'a> {
     mesh: &'a State,
     starter: &'a str,
     acts_for_others: bool,

@@ -19,10 +19,11 @@ use spalla_engine::declare::kinds::permission_to_read;
 use spalla_shared::resource::{Resource, ResourceKey, ResourceKind};
 
 /// The kinds that a mesh has few of, unlike people and devices.
-const LISTED_KINDS: [&str; 13] = [
+const LISTED_KINDS: [&str; 14] = [
     "area",
     "pool",
     "printer",
+    "register",
     "role",
     "policy",
     "webhook",

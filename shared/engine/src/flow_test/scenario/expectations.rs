@@ -57,6 +57,7 @@ pub fn check(world: &World, environment: &Environment, id: Option<&InstanceId>, 
                 if actual == *expected { None } else { mismatch(expected.to_json(), actual.to_json()) }
             }
             "visit" => compare(&super::visits::to_value(world, expected.get("reference").and_then(Value::as_str))),
+            "entry" => compare(&super::entries::to_value(world, id)),
             "grants" => compare(&count(world.state.grants.len())),
             "running" => compare(&count(world.state.instances.len())),
             "emitted" => compare(&Value::array(world.emitted.iter().map(spalla_shared::event::Event::to_value).collect())),

@@ -2,6 +2,7 @@
 //!
 //! YAML text -> `parser` -> `runner` (executes the steps in a world) -> `expectations` (compares expected with actual values)
 
+mod entries;
 mod expectations;
 mod parser;
 mod runner;

@@ -61,6 +61,8 @@ pub enum Action {
     Person(PersonAction),
     /// The fields of the step.
     Visit(Value),
+    /// The same.
+    Entry(Value),
     Device {
         id: DeviceId,
         is: Arc<str>,
@@ -223,6 +225,7 @@ impl Parser<'_> {
             "event" => Action::Event(EventTemplate::of(value)),
             "person" => Action::Person(self.person(value, &at)?),
             "visit" => Action::Visit(value.clone()),
+            "entry" => Action::Entry(value.clone()),
             "device" => Action::Device { id: DeviceId::new(text("id").unwrap_or_default()), is: text("is").unwrap_or_default() },
             "operator" => Action::Operator { instance: text("instance"), action: operator(value) },
             "wait" => Action::Wait(duration_ms(step, "wait", pointer, &mut self.diagnostics)),

@@ -111,6 +111,12 @@ impl ScenarioRun {
                 let command = visits::command(&self.world, &step, number)?;
                 check_reply(self.world.apply(command).reply, step.get("rejected").and_then(Value::as_str))
             }
+            Action::Entry(step) => {
+                let (step, number) = (template::fill(step, &self.expression_input())?, self.next_number());
+                let instance = self.instance(step.get("instance").and_then(Value::as_str));
+                let command = super::entries::command(&self.world, &step, instance, number)?;
+                check_reply(self.world.apply(command).reply, step.get("rejected").and_then(Value::as_str))
+            }
             Action::Device { id, is } => match &**is {
                 "online" => setup::set_online(&mut self.world, id, true),
                 "offline" => setup::set_online(&mut self.world, id, false),

@@ -1,0 +1,103 @@
+use super::*;
+use crate::command::OperatorAction;
+use crate::record::InstanceStatus;
+use crate::registers::repair::{Obstacle, obstacle};
+
+const POST: &str = "post: { call: http, with: { method: post, endpoint: 'https://erp.example.com', body: '${ $entry.order }' }, \
+    metadata: { spalla/milestone: Post } }";
+const APPROVE: &str = "approve: { call: human.approval, with: { to: 'role:boss', question: Fine }, metadata: { spalla/milestone: Approve } }";
+
+#[test]
+fn an_incident_is_a_work_item_for_as_long_as_it_lasts_however_it_ends() {
+    let endings: [fn(&mut Harness, &InstanceId); 8] = [
+        |yard, _| yard.complete("has stopped", r#"{"next": "retry"}"#),
+        |yard, _| yard.complete("has stopped", r#"{"next": "cancel"}"#),
+        |yard, id| drop(yard.operate(id, OperatorAction::Retry).reply.unwrap()),
+        |yard, id| drop(yard.operate(id, OperatorAction::Skip { output: json("{}") }).reply.unwrap()),
+        |yard, id| drop(yard.change(id, EntryAction::Retry).unwrap()),
+        |yard, id| drop(yard.change(id, EntryAction::GoOn).unwrap()),
+        |yard, id| drop(yard.change(id, EntryAction::Back { stage: "One".into() }).unwrap()),
+        |yard, id| drop(yard.change(id, EntryAction::Close).unwrap()),
+    ];
+    for (number, end) in endings.into_iter().enumerate() {
+        let mut yard = yard(&[&step("One"), POST]);
+        let id = yard.start(r#"{"plate": "A 1"}"#);
+        yard.complete("One", "{}");
+        yard.answer_failed(yard.effect());
+        assert_eq!(yard.titles(), ["flow A 1 has stopped: no route"]);
+        end(&mut yard, &id);
+        assert!(yard.titles().iter().all(|title| title == "One") && yard.state.problem_of_entry(&id).is_none(), "ending {number}");
+    }
+}
+
+#[test]
+fn a_flow_without_a_register_that_stops_asks_the_operators() {
+    let mut harness = Harness::flow("do: [ { read: { set: '${ 1 / .zero }' } } ]");
+    let id = harness.start(r#"{"zero": 0}"#);
+    harness.complete("has stopped", r#"{"next": "retry"}"#);
+    let recipients: Vec<&str> = harness.state.work_items.values().map(|item| &*item.to).collect();
+    assert_eq!(recipients, ["role:operator"], "it has stopped again");
+    harness.complete("has stopped", r#"{"next": "cancel"}"#);
+    assert_eq!(harness.ended(&id).unwrap().0, InstanceStatus::Cancelled);
+    harness.assert_empty();
+}
+
+#[test]
+fn going_back_repeats_no_posting_unasked() {
+    for (action, posts) in [(EntryAction::Retry, 1), (EntryAction::GoOn, 0)] {
+        let mut yard = yard(&[&step("One"), POST, &step("Two"), &step("Three")]);
+        let id = yard.start(r#"{"plate": "A 1"}"#);
+        yard.complete("One", "{}");
+        yard.answer_ok(yard.effect(), "{}");
+        assert_eq!(&*yard.change(&id, EntryAction::Back { stage: "Three".into() }).unwrap_err().code, "conflict", "that is forward");
+        yard.change(&id, EntryAction::Back { stage: "One".into() }).unwrap();
+        yard.complete("One", "{}");
+        assert!(yard.state.effects.is_empty() && yard.titles()[0].contains("has run before"), "{:?}", yard.titles());
+        yard.change(&id, action).unwrap();
+        assert_eq!(yard.state.effects.len(), posts);
+    }
+}
+
+#[test]
+fn a_change_of_what_was_approved_asks_again() {
+    let mut yard = yard(&[APPROVE, &step("Two")]);
+    let id = yard.start(r#"{"plate": "A 1", "order": "P1"}"#);
+    let first = yard.state.work_items.keys().next().cloned().unwrap();
+    yard.correct(&id, r#"{"order": "P2"}"#).unwrap();
+    assert!(!yard.state.work_items.contains_key(&first), "the open question was about another order");
+    yard.choose("Fine", "approve");
+    yard.correct(&id, r#"{"order": "P3"}"#).unwrap();
+    assert_eq!((yard.stage(&id), yard.titles()), ("Approve".into(), vec!["Fine".into()]));
+    yard.choose("Fine", "approve");
+    yard.correct(&id, r#"{"gross": 5}"#).unwrap();
+    assert_eq!(yard.titles(), ["Two"], "the approval was not about this field");
+}
+
+#[test]
+fn going_on_skips_no_decision_check_or_missing_value() {
+    let form = "ask: { call: human.task, with: { to: 'role:stores', title: Check, form: { fine: boolean } } }";
+    let checklist = "ask: { call: human.task, with: { to: 'role:stores', title: Check, checklist: [ Seal ] } }";
+    let measure = "weigh: { call: entry.measure, with: { device: hq/scale, when: stable, value: kg, save: gross } }";
+    let grant = "grant: { call: access.grant, with: { credential: nobody, area: main } }";
+    let fork = format!("both: {{ fork: {{ branches: [ {{ {} }}, {{ {} }} ] }} }}", step("One"), step("Two"));
+    let guard = "guard: { if: 1 / $entry.gross > 0, raise: { error: { type: 'https://example.com/refused', status: 403 } } }";
+    let cases = [
+        (APPROVE, Some(Obstacle::Decision)),
+        (guard, Some(Obstacle::Decision)),
+        (form, Some(Obstacle::Checks)),
+        (checklist, Some(Obstacle::Checks)),
+        (measure, Some(Obstacle::Value)),
+        (grant, Some(Obstacle::Access)),
+        (&fork, Some(Obstacle::Several)),
+        (POST, Some(Obstacle::Busy)),
+        (EXPECTED, None),
+        ("pause: { wait: PT1H }", None),
+    ];
+    for (task, expected) in cases {
+        let mut yard = yard(&[task, &step("Next")]);
+        let id = yard.start(r#"{"plate": "A 1"}"#);
+        assert_eq!(obstacle(&yard.state, &id), expected, "{task}");
+        assert_eq!(yard.change(&id, EntryAction::GoOn).is_ok(), expected.is_none(), "{task}");
+        assert_eq!(yard.stage(&id) == "Next", expected.is_none(), "{task}");
+    }
+}
