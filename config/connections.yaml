@@ -6,6 +6,13 @@ connector: roundup
 parameters: { url: 'https://tickets.example.com' }
 secrets: { login: tickets }
 ---
+# Purchase orders and goods receipts, for the flow `lorry`.
+kind: connection
+name: erp
+connector: odoo
+parameters: { url: 'https://erp.example.com', database: example }
+secrets: { key: erp }
+---
 # Whoever leaves there loses the access here with the next run.
 kind: connection
 name: hrms

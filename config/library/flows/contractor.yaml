@@ -1,16 +1,15 @@
 # A contractor works in the building: insurance and safety briefing are valid, a work permit is signed, and access ends with the work. For hot
-# work, such as welding, a fire chief signs too, and guards check the place afterwards. The workbook `contractors` has the columns contractor,
-# insuredUntil and briefedUntil. `from` and `until` are RFC 3339 times.
+# work, such as welding, a fire chief signs too, and guards keep a fire watch. The register `contractor-papers` has the papers.
 document:
   dsl: '1.0.3'
   namespace: spalla
   name: contractor
-  version: '2.1.0'
+  version: '3.0.0'
   title: Contractor with a work permit
   summary: A contractor gets access for the time of a signed work permit.
   metadata:
     spalla/scope: site
-    spalla/business-key: ${ .permit }
+    spalla/register: work-permit
     spalla/singleton: ${ .permit }
     spalla/input: { permit: number, supervisor: approver, area: area }
     spalla/settings:
@@ -40,72 +39,63 @@ use:
   errors:
     refused: { type: https://spalla.dev/errors/permit-refused, status: 403, title: The permit was refused }
 do:
-  - remember:
-      set: ${ . }
-      export: { as: . }
   - prepare:
       try:
         - findPapers:
-            try:
-              - inWorkbook:
-                  call: sheet.findRow
-                  with:
-                    workbook: contractors
-                    where: '${ { contractor: $context.contractor } }'
-                    columns: [ insuredUntil, briefedUntil ]
-            catch:
-              do:
-                - noWorkbook:
-                    set: { insuredUntil: '', briefedUntil: '' }
+            call: entry.find
+            with: { register: contractor-papers, where: { contractor: '${ $entry.contractor }' } }
         - checkPapers:
             switch:
               - valid:
-                  when: ([.insuredUntil, .briefedUntil] | map((. // "" | tostring)[0:10] >= $context.until[0:10]) | all)
+                  when: ([.values.insuredUntil, .values.briefedUntil] | all(. != null and . >= $entry.until[0:10]))
                   then: signPermit
               - missing: { then: askForPapers }
         - askForPapers:
-            metadata: { spalla/milestone: { title: Insurance and briefing, optional: true } }
+            metadata: { spalla/milestone: { title: Waits for papers, optional: true } }
             call: human.task
             timeout: { after: { days: 1 } }
             with:
               to: ${ "role:" + $settings.facility_staff }
-              title: ${ "Insurance or safety briefing of " + $context.contractor + " ends before the work. Ask for the certificate, and brief them." }
-              form:
-                type: object
-                required: [ insuredUntil, briefedUntil ]
-                properties:
-                  insuredUntil: { type: string, title: Insured until, examples: [ '2027-12-31' ] }
-                  briefedUntil: { type: string, title: Briefing valid until, examples: [ '2027-12-31' ] }
-            output: { as: .answers }
+              title: ${ "Insurance or safety briefing of " + $entry.contractor + " ends before the work. Ask for the certificate, and brief them." }
+              show: [ until ]
+              ask:
+                - { name: insuredUntil, type: day, title: Insured until, required: true }
+                - { name: briefedUntil, type: day, title: Briefing valid until, required: true }
+        - keepPapers:
+            call: entry.save
+            with: { register: contractor-papers, values: '${ .answers + { contractor: $entry.contractor } }' }
             then: checkPapers
         - signPermit:
             fork:
               branches:
                 - supervisor:
-                    metadata: { spalla/milestone: { title: Work permit, expect: { choice: approve } } }
+                    metadata: { spalla/milestone: { title: Waits for signatures, expect: { choice: approve } } }
                     call: human.approval
                     timeout: { after: { days: 1 } }
                     with:
-                      to: ${ "user:" + $context.supervisor }
-                      question: ${ "Sign the work permit of " + $context.contractor + "? " + $context.work }
+                      to: ${ "user:" + $entry.supervisor }
+                      question: ${ "Sign the work permit of " + $entry.contractor + "? " + $entry.work }
+                      show: [ contractor, work, area, from, until, hotWork, supervisor ]
                       choices: [ approve, reject ]
-                      data: '${ { area: $context.area, from: $context.from, until: $context.until } }'
+                      data: '${ { area: $entry.area, from: $entry.from, until: $entry.until } }'
                 - fireSafety:
                     do:
                       - byKind:
                           switch:
-                            - hot: { when: $context.hotWork == true, then: askFireChief }
+                            - hot: { when: $entry.hotWork == true, then: askFireChief }
                             - cold: { then: notNeeded }
                       - notNeeded:
                           set: { choice: approve }
                           then: exit
                       - askFireChief:
-                          metadata: { spalla/milestone: { title: Permit for hot work, optional: true, expect: { choice: approve } } }
+                          metadata: { spalla/milestone: { title: Waits for signatures, expect: { choice: approve } } }
                           call: human.approval
                           timeout: { after: { days: 1 } }
                           with:
                             to: ${ "role:" + $settings.fire_chiefs }
-                            question: ${ "Sign the permit for hot work in " + $context.area + "? " + $context.work }
+                            question: ${ "Sign the permit for hot work in " + $entry.area + "? " + $entry.work }
+                            show: [ contractor, work, area, from, until, hotWork ]
+                            notBy: ${ $entry.supervisor }
                             choices: [ approve, reject ]
         - stopIfRejected:
             if: any(.[]; .choice != "approve")
@@ -113,12 +103,11 @@ do:
         # A policy can refuse both, for example because a certificate of the person is missing.
         - issueQr:
             call: credential.issue
-            with: { holder: '${ $context.contractor }', validFrom: '${ $context.from }', validUntil: '${ $context.until }', claims: '${ { permit: $context.permit } }' }
+            with: { holder: '${ $entry.contractor }', validFrom: '${ $entry.from }', validUntil: '${ $entry.until }', claims: '${ { permit: $entry.permit } }' }
             export: { as: '$context + { credential: . }' }
         - giveAccess:
-            metadata: { spalla/milestone: Access }
             call: access.grant
-            with: { credential: '${ $context.credential.credentialId }', area: '${ $context.area }' }
+            with: { credential: '${ $context.credential.credentialId }', area: '${ $entry.area }' }
             output: { as: '{ ready: true }' }
       catch:
         as: problem
@@ -131,14 +120,14 @@ do:
                 - send:
                     call: notify.send
                     with:
-                      to: ${ $context.phone }
+                      to: ${ $entry.phone }
                       template: permit-refused
-                      data: '${ { permit: $context.permit, reason: $problem.title, text: ("Your work permit " + $context.permit + " was refused: " + $problem.title) } }'
+                      data: '${ { permit: $entry.permit, reason: $problem.title, text: ("Your work permit " + $entry.permit + " was refused: " + $problem.title) } }'
               catch:
                 do:
                   - noteNotSent:
                       call: audit.note
-                      with: { subject: '${ $context.permit }', text: the contractor does not know that the permit is refused }
+                      with: { subject: '${ $entry.permit }', text: the contractor does not know that the permit is refused }
           - notReady:
               set: { ready: false }
   - route:
@@ -147,24 +136,25 @@ do:
         - refused: { then: refused }
   - refused:
       set: { outcome: refused }
-      then: end
+      export: { as: '$context + .' }
+      then: close
 
   - sendQr:
       try:
         - send:
             call: notify.send
             with:
-              to: ${ $context.phone }
+              to: ${ $entry.phone }
               template: permit-ready
-              data: '${ { permit: $context.permit, qr: $context.credential.token, link: $context.credential.link, text: "Your work permit is signed. This QR code opens the doors:" } }'
+              data: '${ { permit: $entry.permit, qr: $context.credential.token, link: $context.credential.link, text: "Your work permit is signed. This QR code opens the doors:" } }'
         # The mesh has no service for text messages.
         - sendByMail:
             if: .delivered == false
             call: notify.send
             with:
-              to: ${ $context.contractor }
+              to: ${ $entry.contractor }
               template: permit-ready
-              data: '${ { permit: $context.permit, link: $context.credential.link, text: "Your work permit is signed. This QR code opens the doors:" } }'
+              data: '${ { permit: $entry.permit, link: $context.credential.link, text: "Your work permit is signed. This QR code opens the doors:" } }'
       catch:
         do:
           - print:
@@ -174,22 +164,22 @@ do:
                     timeout: { after: { hours: 2 } }
                     with:
                       to: ${ "role:" + $settings.reception }
-                      title: ${ "Print the QR code " + $context.credential.credentialId + " for " + $context.contractor }
+                      title: ${ "Print the QR code " + $context.credential.credentialId + " for " + $entry.contractor }
               catch:
                 do:
                   - notPrinted:
                       call: audit.note
-                      with: { subject: '${ $context.permit }', text: reception has not printed the QR code }
+                      with: { subject: '${ $entry.permit }', text: reception has not printed the QR code }
   - work:
-      metadata: { spalla/milestone: { title: Work, expect: { outcome: finished } } }
+      metadata: { spalla/milestone: { title: At work, target: until, expect: { outcome: finished } } }
       fork:
         compete: true
         branches:
           - finished:
               call: human.task
               with:
-                to: ${ "user:" + $context.supervisor }
-                title: ${ "Confirm the end of the work, permit " + $context.permit }
+                to: ${ "user:" + $entry.supervisor }
+                title: ${ "Confirm the end of the work, permit " + $entry.permit }
                 checklist: [ work finished, place clean and safe, fire detectors switched on again ]
               output: { as: '{ outcome: "finished" }' }
           # After an evacuation, every work needs a new permit.
@@ -202,10 +192,26 @@ do:
                       source: '${ startswith("/flows/spalla/evacuation/") }'
                       data: '${ $site == null or .buildings == null or any(.buildings[]; . == $site) }'
               output: { as: '{ outcome: "stopped by an evacuation" }' }
+          - watched:
+              do:
+                - untilStart: { call: entry.wait, with: { until: from } }
+                - rounds:
+                    if: $entry.hotWork == true
+                    call: human.task
+                    with:
+                      to: ${ "duty:" + $settings.guards }
+                      title: ${ "Fire watch in " + $entry.area + ". Look for smoke and embers." }
+                      every: PT30M
+                      until: ${ $entry.until }
+                      escalateAfter: PT5M
+                      escalate: [ '${ "duty:" + $settings.fire_chiefs }' ]
+                # The other branches end the work.
+                - untilOver: { call: entry.wait, with: { until: until, plus: P1D } }
+                - over:
+                    set: { outcome: overdue }
           - overdue:
               do:
-                - untilEnd:
-                    wait: ${ "PT" + ([1, (($context.until | fromdate) - $task.startedAt.epoch.seconds)] | max | floor | tostring) + "S" }
+                - untilEnd: { call: entry.wait, with: { until: until } }
                 - goThere:
                     try:
                       - stopWork:
@@ -213,23 +219,23 @@ do:
                           timeout: { after: { hours: 2 } }
                           with:
                             to: ${ "role:" + $settings.guards }
-                            title: ${ "The permit " + $context.permit + " has ended. See that the work in " + $context.area + " has stopped, and escort " + $context.contractor + " to the exit." }
+                            title: ${ "The permit " + $entry.permit + " has ended. See that the work in " + $entry.area + " has stopped, and escort " + $entry.contractor + " to the exit." }
                     catch:
                       do:
                         - noteNoGuard:
                             call: audit.note
-                            with: { subject: '${ $context.permit }', text: no guard confirmed that the work has stopped }
+                            with: { subject: '${ $entry.permit }', text: no guard confirmed that the work has stopped }
                     output: { as: '{ outcome: "overdue" }' }
       export: { as: '$context + { outcome: .outcome }' }
   - endAccess:
-      metadata: { spalla/milestone: End of access }
       call: credential.revoke
       with: { credential: '${ $context.credential.credentialId }' }
   - fireWatch:
       switch:
-        - hot: { when: $context.hotWork == true, then: anHour }
-        - cold: { then: end }
+        - hot: { when: $entry.hotWork == true, then: anHour }
+        - cold: { then: close }
   - anHour:
+      metadata: { spalla/milestone: { title: Fire watch, optional: true } }
       wait: { hours: 1 }
   - lookForSmoke:
       try:
@@ -239,7 +245,7 @@ do:
             timeout: { after: { minutes: 30 } }
             with:
               to: ${ "role:" + $settings.guards }
-              title: ${ "Hot work ended an hour ago in " + $context.area + ". Look for smoke and embers, also behind walls." }
+              title: ${ "Hot work ended an hour ago in " + $entry.area + ". Look for smoke and embers, also behind walls." }
       catch:
         errors:
           with: { type: https://serverlessworkflow.io/spec/1.0.0/errors/timeout }
@@ -249,6 +255,9 @@ do:
               call: human.task
               with:
                 to: ${ "role:" + $settings.fire_chiefs }
-                title: ${ "No guard has checked the place of the hot work in " + $context.area + ". Look for smoke and embers." }
+                title: ${ "No guard has checked the place of the hot work in " + $entry.area + ". Look for smoke and embers." }
+  - close:
+      call: entry.save
+      with: { values: { outcome: '${ $context.outcome }' } }
 output:
-  as: '{ permit: $context.permit, outcome: ($context.outcome // .outcome) }'
+  as: '{ permit: $entry.permit, outcome: $entry.outcome }'

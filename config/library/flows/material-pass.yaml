@@ -4,12 +4,12 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: material-pass
-  version: '2.1.0'
+  version: '3.0.0'
   title: Material leaves the building
   summary: A manager allows that material leaves the building, and a guard checks it at the gate.
   metadata:
     spalla/scope: site
-    spalla/business-key: ${ .pass }
+    spalla/register: material-pass
     spalla/singleton: ${ .pass }
     spalla/input: { pass: number, carrier: requester }
     spalla/settings:
@@ -28,20 +28,19 @@ input:
         pass: { type: string, minLength: 1, title: Number }
         carrier: { type: string, minLength: 1, examples: [ anna@example.com ], title: Who takes it out, description: The full name or the e-mail address. }
         material: { type: string, minLength: 1, title: Material, description: 'What, how many, and serial numbers.' }
+        recipient: { type: string, title: Where it goes }
         returnBy: { type: string, format: date-time, title: Back by, description: Leave it empty if the material does not come back. }
 do:
-  - remember:
-      set: ${ . }
-      export: { as: . }
   - allow:
       try:
         - askManager:
-            metadata: { spalla/milestone: { title: Approval, expect: { choice: approve } } }
+            metadata: { spalla/milestone: { title: Waits for approval, expect: { choice: approve } } }
             call: human.approval
             timeout: { after: { days: 1 } }
             with:
               to: ${ "role:" + $settings.managers }
-              question: ${ "May " + $context.carrier + " take this out of the building? " + $context.material }
+              question: ${ "May " + $entry.carrier + " take this out of the building? " + $entry.material }
+              show: [ material, carrier, recipient, returnBy ]
               choices: [ approve, reject ]
       catch:
         errors:
@@ -59,12 +58,12 @@ do:
   - gate:
       try:
         - compare:
-            metadata: { spalla/milestone: { title: Check at the gate, expect: { outcome: taken out }, next: Show the material to the guard when you leave. } }
+            metadata: { spalla/milestone: { title: Waits at the gate, expect: { outcome: taken out }, next: Show the material to the guard when you leave. } }
             call: human.task
             timeout: { after: { days: 2 } }
             with:
               to: ${ "role:" + $settings.guards }
-              title: ${ $context.carrier + " leaves with material. Check it against the pass. " + $context.material }
+              title: ${ $entry.carrier + " leaves with material. Check it against the pass. " + $entry.material }
               form: { type: object, required: [ matches ], properties: { matches: { type: boolean, title: Material and person match the pass } } }
             output: { as: '{ outcome: (if .answers.matches then "taken out" else "kept at the gate" end) }' }
       catch:
@@ -77,89 +76,96 @@ do:
   - next:
       switch:
         - kept: { when: .outcome == "kept at the gate", then: fetchMaterial }
-        - comesBack: { when: .outcome == "taken out" and $context.returnBy != null, then: outside }
-        - done: { then: end }
+        - comesBack: { when: .outcome == "taken out" and $entry.returnBy != null, then: outside }
+        - done: { then: close }
   - fetchMaterial:
       call: human.task
       with:
         to: ${ "role:" + $settings.stores_staff }
-        title: ${ "Fetch material that did not match the pass " + $context.pass + " from the gate, and find out whose it is." }
-      then: end
+        title: ${ "Fetch material that did not match the pass " + $entry.pass + " from the gate, and find out whose it is." }
+      then: close
 
   - outside:
       fork:
         compete: true
         branches:
-          - returned:
-              metadata: { spalla/milestone: { title: Return, expect: { outcome: returned }, next: Bring the material back to the stores. } }
+          - takeBack:
+              metadata: { spalla/milestone: { title: Out, target: returnBy, next: Bring the material back to the stores. } }
               call: human.task
               with:
                 to: ${ "role:" + $settings.stores_staff }
-                title: ${ "Take back from " + $context.carrier + ". " + $context.material }
-                form: { type: object, required: [ complete ], properties: { complete: { type: boolean, title: Everything is back and works } } }
-              output: { as: '{ outcome: (if .answers.complete then "returned" else "incomplete" end) }' }
+                title: ${ "Take back from " + $entry.carrier + ". " + ($entry.outstanding // $entry.material) }
+                show: [ pass, recipient, returnBy ]
+                form:
+                  type: object
+                  required: [ complete ]
+                  properties:
+                    complete: { type: boolean, title: Everything is back and works }
+                    outstanding: { type: string, title: Still out, description: If the rest comes back later. }
+              output: { as: '{ outcome: (if .answers.complete then "returned" elif .answers.outstanding then "partly back" else "incomplete" end) }' }
           - overdue:
               do:
-                - untilDue:
-                    wait: ${ "PT" + ([1, (($context.returnBy | fromdate) - $task.startedAt.epoch.seconds)] | max | floor | tostring) + "S" }
+                - untilDue: { call: entry.wait, with: { until: returnBy } }
                 - remind:
                     try:
                       - send:
                           call: notify.send
                           with:
-                            to: ${ "user:" + $context.carrier }
+                            to: ${ "user:" + $entry.carrier }
                             template: material-due
-                            data: '${ { pass: $context.pass, material: $context.material, text: ("Please bring this back. " + $context.material) } }'
+                            data: '${ { pass: $entry.pass, material: $entry.material, text: ("Please bring this back. " + ($entry.outstanding // $entry.material)) } }'
                     catch:
                       do:
                         - noteNotSent:
                             call: audit.note
-                            with: { subject: '${ $context.pass }', text: the reminder could not be sent }
-                - oneWeek:
-                    wait: { days: 7 }
+                            with: { subject: '${ $entry.pass }', text: the reminder could not be sent }
+                - oneWeek: { call: entry.wait, with: { until: returnBy, plus: P7D } }
                 - late:
                     set: { outcome: overdue }
   - backOrNot:
       switch:
         - back: { when: .outcome == "returned", then: returned }
+        - partly: { when: .outcome == "partly back", then: outside }
         - missing: { then: askWhatNow }
   - returned:
-      set: { outcome: returned }
-      export: { as: '$context + .' }
-      then: end
+      call: entry.save
+      with: { values: { outstanding: null } }
+      export: { as: '{ outcome: "returned" }' }
+      then: close
   - askWhatNow:
-      metadata: { spalla/milestone: { title: Decision about missing material, optional: true } }
+      metadata: { spalla/milestone: { title: Missing, optional: true } }
       call: human.approval
       with:
         to: ${ "role:" + $settings.managers }
-        question: '${ "Material of the pass " + $context.pass + " is " + .outcome + ". What now? " + $context.material }'
+        question: '${ "Material of the pass " + $entry.pass + " is " + .outcome + ". What now? " + ($entry.outstanding // $entry.material) }'
+        show: [ carrier, recipient ]
         choices: [ write it off, four more weeks ]
+      export: { as: '{ outcome: "written off" }' }
   - whatNow:
       switch:
         - longer: { when: .choice == "four more weeks", then: extend }
-        - lost: { then: writeOff }
+        - lost: { then: close }
   - extend:
-      set: { returnBy: '${ ($task.startedAt.epoch.seconds + 2419200) | todate }' }
-      export: { as: '$context + .' }
+      call: entry.save
+      with: { values: { returnBy: '${ ($task.startedAt.epoch.seconds + 2419200) | todate }' } }
       then: outside
-  - writeOff:
-      set: { outcome: written off }
-      export: { as: '$context + .' }
-      then: end
 
   - informCarrier:
       try:
         - send:
             call: notify.send
             with:
-              to: ${ "user:" + $context.carrier }
+              to: ${ "user:" + $entry.carrier }
               template: material-refused
-              data: '${ { pass: $context.pass, text: ("You may not take this out of the building. " + $context.material) } }'
+              data: '${ { pass: $entry.pass, text: ("You may not take this out of the building. " + $entry.material) } }'
       catch:
         do:
           - noteNotSent:
               call: audit.note
-              with: { subject: '${ $context.pass }', text: the carrier does not know that the pass is refused }
-      output: { as: '{ outcome: "refused" }' }
+              with: { subject: '${ $entry.pass }', text: the carrier does not know that the pass is refused }
+      export: { as: '{ outcome: "refused" }' }
+  - close:
+      call: entry.save
+      with: { values: { outcome: '${ $context.outcome }' } }
 output:
-  as: '{ pass: $context.pass, outcome: ($context.outcome // .outcome) }'
+  as: '{ pass: $entry.pass, outcome: $entry.outcome }'

@@ -1,9 +1,9 @@
 # Tests of the flow `contractor`.
 scenario: 'Papers are valid and both permits are signed: access until the work is finished, then a fire watch'
 given:
-  resources: [ ../flows/contractor.yaml, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
-  responses: [ { function: sheet.findRow, response: { insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } } ]
+  resources: [ ../flows/contractor.yaml, ../registers, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
+  - entry: { action: add, register: contractor-papers, values: { contractor: carl@contractor.example, insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } }
   - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: true } }
   - expect: { workItems: [ { to: 'user:max@example.com' }, { to: 'role:fire-chief' } ], grants: 0 }
   - person: { who: max@example.com, choose: approve, task: supervisor }
@@ -21,23 +21,23 @@ expect:
 ---
 scenario: 'The insurance has expired: facility asks for a new certificate, and the work can start'
 given:
-  resources: [ ../flows/contractor.yaml, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
-  responses: [ { function: sheet.findRow, response: { insuredUntil: '2026-10-31', briefedUntil: '2027-01-15' } } ]
+  resources: [ ../flows/contractor.yaml, ../registers, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
+  - entry: { action: add, register: contractor-papers, values: { contractor: carl@contractor.example, insuredUntil: '2026-10-31', briefedUntil: '2027-01-15' } }
   - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: false } }
   - expect: { workItems: [ { to: 'role:facility', kind: task } ] }
-  - person: { who: fay@example.com, complete: { insuredUntil: '2026-11-01', briefedUntil: '2027-01-15' } }
+  - person: { who: fay@example.com, complete: { insuredUntil: none, briefedUntil: '2027-01-15' }, rejected: invalid }
+  - person: { who: fay@example.com, complete: { insuredUntil: 31.12.2020, briefedUntil: '2027-01-15' } }
   - expect: { workItems: [ { to: 'role:facility', kind: task } ] }
   - person: { who: fay@example.com, complete: { insuredUntil: '2027-10-31', briefedUntil: '2027-01-15' } }
   - person: { who: max@example.com, choose: approve }
 expect:
   grants: 1
-  at: [ finished, evacuated, untilEnd ]
+  at: [ finished, evacuated, untilStart, untilEnd ]
 ---
-scenario: 'There is no workbook, and no one brings the papers: the permit is refused'
+scenario: 'The contractor is new, and no one brings the papers: the permit is refused'
 given:
-  resources: [ ../flows/contractor.yaml, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
-  responses: [ { function: sheet.findRow, error: configuration } ]
+  resources: [ ../flows/contractor.yaml, ../registers, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: false } }
   - wait: P1D
@@ -49,9 +49,9 @@ expect:
 ---
 scenario: 'The fire chief refuses the hot work: no access'
 given:
-  resources: [ ../flows/contractor.yaml, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
-  responses: [ { function: sheet.findRow, response: { insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } } ]
+  resources: [ ../flows/contractor.yaml, ../registers, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
+  - entry: { action: add, register: contractor-papers, values: { contractor: carl@contractor.example, insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } }
   - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: true } }
   - person: { who: cleo@example.com, choose: reject, task: askFireChief }
   - person: { who: max@example.com, choose: approve, task: supervisor }
@@ -63,9 +63,10 @@ expect:
 ---
 scenario: 'A policy refuses the credential: the contractor is notified'
 given:
-  resources: [ ../flows/contractor.yaml, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
-  responses: [ { function: sheet.findRow, response: { insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } }, { function: credential.issue, error: authorization } ]
+  resources: [ ../flows/contractor.yaml, ../registers, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  responses: [ { function: credential.issue, error: authorization } ]
 when:
+  - entry: { action: add, register: contractor-papers, values: { contractor: carl@contractor.example, insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } }
   - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: false } }
   - person: { who: max@example.com, choose: approve }
 expect:
@@ -76,9 +77,9 @@ expect:
 ---
 scenario: 'The permit ends before the work is reported as finished: a guard stops it'
 given:
-  resources: [ ../flows/contractor.yaml, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
-  responses: [ { function: sheet.findRow, response: { insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } } ]
+  resources: [ ../flows/contractor.yaml, ../registers, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
+  - entry: { action: add, register: contractor-papers, values: { contractor: carl@contractor.example, insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } }
   - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: false } }
   - person: { who: max@example.com, choose: approve }
   - wait: PT7H
@@ -90,9 +91,9 @@ expect:
 ---
 scenario: An evacuation ends the permit
 given:
-  resources: [ ../flows/contractor.yaml, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
-  responses: [ { function: sheet.findRow, response: { insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } } ]
+  resources: [ ../flows/contractor.yaml, ../registers, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
+  - entry: { action: add, register: contractor-papers, values: { contractor: carl@contractor.example, insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } }
   - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: false } }
   - person: { who: max@example.com, choose: approve }
   - event: { type: spalla.site.evacuating, source: /flows/spalla/evacuation/i1, data: {} }
@@ -104,9 +105,9 @@ expect:
 ---
 scenario: 'No guard looks for smoke after hot work: a fire chief does'
 given:
-  resources: [ ../flows/contractor.yaml, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
-  responses: [ { function: sheet.findRow, response: { insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } } ]
+  resources: [ ../flows/contractor.yaml, ../registers, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
+  - entry: { action: add, register: contractor-papers, values: { contractor: carl@contractor.example, insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } }
   - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: true } }
   - person: { who: max@example.com, choose: approve, task: supervisor }
   - person: { who: cleo@example.com, choose: approve, task: askFireChief }
@@ -117,3 +118,21 @@ when:
 expect:
   status: completed
   released: true
+---
+scenario: 'A missed round of the fire watch is escalated, and a longer permit needs both signatures again'
+given:
+  resources: [ ../flows/contractor.yaml, ../registers, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+when:
+  - entry: { action: add, register: contractor-papers, values: { contractor: carl@contractor.example, insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } }
+  - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: true } }
+  - person: { who: max@example.com, choose: approve, task: supervisor }
+  - person: { who: cleo@example.com, choose: approve, task: askFireChief }
+  - wait: PT1H20M
+  - person: { who: gus@example.com, complete: {}, task: rounds }
+  - wait: PT31M
+  - person: { who: cleo@example.com, complete: {}, task: rounds }
+  - entry: { action: correct, values: { until: '2026-11-23T20:00:00Z' } }
+expect:
+  grants: 0
+  entry: { stage: Waits for signatures }
+  workItems: [ { to: 'user:max@example.com' }, { to: 'role:fire-chief' } ]

@@ -1,7 +1,7 @@
 # Tests of the flow `material-pass`.
 scenario: Returnable material leaves and comes back
 given:
-  resources: [ ../flows/material-pass.yaml, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/material-pass.yaml, ../registers, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - start: { flow: material-pass, input: { pass: M1, carrier: anna@example.com, material: Oscilloscope 4711, returnBy: '2026-11-30T12:00:00Z' } }
   - person: { who: max@example.com, choose: approve }
@@ -14,7 +14,7 @@ expect:
 ---
 scenario: Material that does not come back leaves
 given:
-  resources: [ ../flows/material-pass.yaml, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/material-pass.yaml, ../registers, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - start: { flow: material-pass, input: { pass: M1, carrier: anna@example.com, material: Oscilloscope 4711 } }
   - person: { who: max@example.com, choose: approve }
@@ -26,7 +26,7 @@ expect:
 ---
 scenario: 'The material does not match the pass: it stays, and the person leaves'
 given:
-  resources: [ ../flows/material-pass.yaml, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/material-pass.yaml, ../registers, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - start: { flow: material-pass, input: { pass: M1, carrier: anna@example.com, material: Oscilloscope 4711, returnBy: '2026-11-30T12:00:00Z' } }
   - person: { who: max@example.com, choose: approve }
@@ -39,7 +39,7 @@ expect:
 ---
 scenario: The manager refuses
 given:
-  resources: [ ../flows/material-pass.yaml, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/material-pass.yaml, ../registers, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - start: { flow: material-pass, input: { pass: M1, carrier: anna@example.com, material: Oscilloscope 4711 } }
   - person: { who: max@example.com, choose: reject }
@@ -50,7 +50,7 @@ expect:
 ---
 scenario: The manager does not answer
 given:
-  resources: [ ../flows/material-pass.yaml, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/material-pass.yaml, ../registers, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - start: { flow: material-pass, input: { pass: M1, carrier: anna@example.com, material: Oscilloscope 4711 } }
   - wait: P1D
@@ -60,7 +60,7 @@ expect:
 ---
 scenario: The pass is never used
 given:
-  resources: [ ../flows/material-pass.yaml, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/material-pass.yaml, ../registers, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - start: { flow: material-pass, input: { pass: M1, carrier: anna@example.com, material: Oscilloscope 4711 } }
   - person: { who: max@example.com, choose: approve }
@@ -71,13 +71,13 @@ expect:
 ---
 scenario: 'The material is late: a reminder, four more weeks, and then it is written off'
 given:
-  resources: [ ../flows/material-pass.yaml, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/material-pass.yaml, ../registers, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - start: { flow: material-pass, input: { pass: M1, carrier: anna@example.com, material: Oscilloscope 4711, returnBy: '2026-11-30T12:00:00Z' } }
   - person: { who: max@example.com, choose: approve }
   - person: { who: gus@example.com, complete: { matches: true } }
   - wait: P15D
-  - expect: { called: [ { function: notify.send, with: { template: material-due } } ], workItems: [ { to: 'role:facility-manager' } ] }
+  - expect: { called: [ { function: notify.send, with: { template: material-due } } ], entry: { stage: Missing, late: true }, workItems: [ { to: 'role:facility-manager' } ] }
   - person: { who: max@example.com, choose: four more weeks }
   - wait: P36D
   - person: { who: max@example.com, choose: write it off }
@@ -88,7 +88,7 @@ expect:
 ---
 scenario: 'The material comes back incomplete: the manager decides'
 given:
-  resources: [ ../flows/material-pass.yaml, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/material-pass.yaml, ../registers, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - start: { flow: material-pass, input: { pass: M1, carrier: anna@example.com, material: Oscilloscope 4711, returnBy: '2026-11-30T12:00:00Z' } }
   - person: { who: max@example.com, choose: approve }
@@ -99,3 +99,16 @@ when:
 expect:
   status: completed
   output: { outcome: written off }
+---
+scenario: 'A part comes back, and the rest is overdue: the register says what is out, and where'
+given:
+  resources: [ ../flows/material-pass.yaml, ../registers, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+when:
+  - start: { flow: material-pass, input: { pass: M1, carrier: anna@example.com, material: Two gear motors, recipient: Motor Works, returnBy: '2026-11-30T12:00:00Z' } }
+  - person: { who: max@example.com, choose: approve }
+  - person: { who: gus@example.com, complete: { matches: true } }
+  - person: { who: sam@example.com, complete: { complete: false, outstanding: One gear motor } }
+  - wait: P8D
+expect:
+  entry: { stage: Out, late: true, values: { outstanding: One gear motor, recipient: Motor Works } }
+  workItems: [ { text: Take back from anna@example.com. One gear motor }, { data: { about: late } } ]
