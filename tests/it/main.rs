@@ -59,6 +59,7 @@ mod parser_fuzz;
 mod policies;
 mod problems;
 mod provisioning;
+mod registers;
 mod repeated_answers;
 mod restored_doors;
 mod rolling_upgrade;

@@ -45,6 +45,8 @@ const RESOURCES: &str = "
 ---
 { kind: person, id: pia, name: Pia, roles: [ operator@plant ] }
 ---
+{ kind: register, name: keys, key: name, editors: [ guard ], fields: [ { name: name } ] }
+---
 document: { dsl: '1.0.3', namespace: it, name: note, version: '1.0.0' }
 input: { schema: { document: { type: object, properties: { site: { type: string } } } } }
 do: [ { note: { call: audit.note, with: { subject: '${ .about }', text: noted } } } ]
@@ -145,8 +147,10 @@ impl Company {
         until("the card is refused", async || api.try_get("/access/passages").await.filter(|list| list.body["total"] != 0)).await;
         first(api, "/devices/proposals").await;
         let block = api.post_with_retry("/blocks", &json!({ "person": "anna", "reason": "test" })).await;
+        let entry = api.post_with_retry("/registers/keys/entries", &json!({ "site": "plant", "values": { "name": SECRET } })).await;
         self.things = vec![
             ("INSTANCE", instance),
+            ("ENTRY", entry.data()["id"].as_str().expect("an entry").to_owned()),
             ("SECOND", second),
             ("ENDED", ended),
             ("DESK", desk_item),

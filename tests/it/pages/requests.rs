@@ -34,7 +34,7 @@ async fn employees_make_requests_only_for_themselves_and_the_tablet_pauses_in_a_
     let (max, anna) = (Browser::log_in(&node.api, "max@example.com").await, Browser::log_in(&node.api, "anna@example.com").await);
     for flow in ["material-pass", "lost-badge"] {
         let switched = max.submit("/flows/library", &format!("/flows/settings/spalla/{flow}/switch?site=hq"), &[("enabled", "on")]).await;
-        assert!(switched.location.starts_with("/flows/library?site=hq#") && switched.text.contains("Check at the gate"), "{switched:?}");
+        assert!(switched.location.starts_with("/flows/library?site=hq#") && switched.text.contains("Waits at the gate"), "{switched:?}");
         set(&node.api, flow, json!({ "site": "hq", "starters": ["host"] })).await;
     }
     let needs_settings = max.post("/flows/library", "/flows/settings/spalla/parking/switch?site=hq", &[("enabled", "on")]).await;

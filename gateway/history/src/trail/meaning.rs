@@ -63,7 +63,7 @@ pub fn happened(record: &Decoded<'_>) -> Timestamp {
 
 /// The id of the instance that a record names itself.
 pub fn own_instance<'a>(record: &'a Decoded<'_>) -> Option<&'a str> {
-    if record.action.starts_with("instance.") || record.action.starts_with("operator.") {
+    if ["instance.", "operator.", "entry."].iter().any(|category| record.action.starts_with(category)) {
         return record.subject.split(' ').next();
     }
     record.actor.strip_prefix("flow:").or_else(|| if is_answer(record) { None } else { record.text("instance") })

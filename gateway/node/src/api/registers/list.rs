@@ -7,6 +7,7 @@ use crate::auth::Principal;
 use spalla_api::registers::list::{ListRegisters, RegisterRow, ShowRegister, StageRow};
 use spalla_api::{ApiError, Page, Read};
 use spalla_shared::diagram::stages::Stage;
+use spalla_shared::flow::plan::Plan;
 
 pub fn routes() -> Routes {
     Routes::default().serve(list).serve(show)
@@ -30,6 +31,17 @@ async fn show(app: App, principal: Principal, ShowRegister { name }: ShowRegiste
 pub(super) fn stages(seen: &Seen) -> Vec<StageRow> {
     let stages = seen.plan.iter().flat_map(|plan| Stage::all(plan));
     stages.map(|stage| StageRow { title: stage.title.to_string(), target_ms: stage.target_ms(), is_optional: stage.is_optional }).collect()
+}
+
+/// What new versions of flows mean for the entries that are running.
+pub fn running_entries(app: &App, plans: &[Plan]) -> Vec<String> {
+    let finding = |plan: &Plan| {
+        let counts: Vec<(usize, usize)> = app.local_groups().iter().map(|group| group.state().read().entries_before_new_steps(plan)).collect();
+        let (running, before) = counts.into_iter().fold((0, 0), |sum, count| (sum.0 + count.0, sum.1 + count.1));
+        let text = format!("flow {}: {running} running entries take it at their next stage; {before} of them come to a new step", plan.key);
+        (running > 0).then_some(text)
+    };
+    plans.iter().filter(|plan| plan.process.is_some()).filter_map(finding).collect()
 }
 
 fn row(app: &App, principal: &Principal, seen: &Seen) -> Result<RegisterRow, ApiError> {

@@ -11,6 +11,7 @@ mod rows;
 mod selection;
 
 use super::Routes;
+pub(super) use list::running_entries;
 
 pub fn routes() -> Routes {
     let subjects = [list::routes(), entries::routes(), changes::routes(), figures::routes(), export::routes(), import::routes()];

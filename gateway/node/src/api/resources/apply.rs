@@ -162,6 +162,7 @@ impl Request {
         let DeclaredReturns { findings: returns, kept_deactivated } = declared_returns(state, &resources, &principal.actor);
         let findings = check_flows(state, &resources, &plans).into_iter().chain(outranked(state, &resources)).chain(lost_password);
         let findings = findings
+            .chain(crate::api::registers::running_entries(app, &plans))
             .chain(preview::unknown_departments(state, &resources))
             .chain(preview::ended_rules(state, &resources))
             .chain(equipment::removed_keys(state, &resources))

@@ -95,6 +95,12 @@ record-login-code-created = { $who } hat einen Anmeldelink für { $what } erstel
 record-login-code-used = { $who } hat einen Anmeldelink benutzt
 record-password-set = Das Passwort von { $what } wurde gesetzt
 record-sessions-ended = { $what } wurde überall abgemeldet
+record-entry-opened = { $who } hat einen Eintrag angelegt
+record-entry-saved = { $who } hat Werte eingetragen
+record-entry-corrected = { $who } hat einen Eintrag berichtigt
+record-entry-repaired = { $who } hat einen Eintrag repariert
+record-entry-late = Ein Eintrag hat seine Zielzeit überschritten
+record-entry-closed = Ein Eintrag wurde abgeschlossen
 record-operator-cancel = { $who } hat einen Ablauf abgebrochen
 note-without-subject = Vermerkt: { $text }
 

@@ -95,6 +95,12 @@ record-login-code-created = { $who } created a login link for { $what }
 record-login-code-used = { $who } used a login link
 record-password-set = The password of { $what } was set
 record-sessions-ended = { $what } was logged out everywhere
+record-entry-opened = { $who } added an entry
+record-entry-saved = { $who } entered values
+record-entry-corrected = { $who } corrected an entry
+record-entry-repaired = { $who } repaired an entry
+record-entry-late = An entry missed its target
+record-entry-closed = An entry was closed
 record-operator-cancel = { $who } cancelled a flow
 note-without-subject = Noted: { $text }
 
