@@ -32,7 +32,9 @@ fields:
 /// The register and the flow under "Build a process".
 fn process_of_the_manual() -> String {
     let blocks = include_str!("../../gateway/docs/registers.md").split("```yaml\n").skip(1).take(2);
-    let unindent = |block: &str| block.split("```").next().unwrap_or_default().lines().map(|line| line.get(3..).unwrap_or_default()).collect::<Vec<_>>().join("\n");
+    let unindent = |block: &str| {
+        block.split("```").next().unwrap_or_default().lines().map(|line| line.get(3..).unwrap_or_default()).collect::<Vec<_>>().join("\n")
+    };
     blocks.map(unindent).collect::<Vec<_>>().join("\n---\n")
 }
 
@@ -92,7 +94,9 @@ async fn the_process_of_the_manual_answers_its_manager() {
 
     let new_step = "do:\n  - early: { wait: PT1S }\n";
     let changed = process_of_the_manual().replace("version: '1.0.0'", "version: '1.1.0'").replace("do:\n", new_step);
-    assert!(api.declare(&changed).await.findings.iter().any(|finding| finding.contains("2 running entries take it at their next stage; 0 of")));
+    assert!(
+        api.declare(&changed).await.findings.iter().any(|finding| finding.contains("2 running entries take it at their next stage; 0 of"))
+    );
     for (wrong, named) in [("ask: [ hours ]", "ask: [ minutes ]"), ("type: day", "type: text")] {
         let refused = api.apply(&changed.replace("1.1.0", "1.2.0").replace(wrong, named)).await;
         assert_eq!(refused.status, 400, "{}", refused.text);
@@ -144,7 +148,8 @@ async fn a_building_that_is_cut_off_goes_on_and_all_gateways_end_with_the_same_e
     assert_eq!(walt.post_with_retry(&format!("/entries/{tool}"), &json!({ "action": "close" })).await.status, 200);
     assert_eq!(labels(&walt, "/registers/repair/entries?state=closed").await, ["Mill"]);
     mesh.heal();
-    let has_entry = async |api: &Api, id: &str| api.try_get(&format!("/entries/{id}")).await.filter(|entry| entry.data()["outcome"] == "completed");
+    let has_entry =
+        async |api: &Api, id: &str| api.try_get(&format!("/entries/{id}")).await.filter(|entry| entry.data()["outcome"] == "completed");
     until("the office has the entry", async || has_entry(&hq, &tool).await).await;
 
     // The purge of the logs after an erasure leaves a new gateway only the snapshots.

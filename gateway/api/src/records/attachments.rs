@@ -19,7 +19,7 @@ endpoints! {
         from_cloud: Response,
     }
 
-    /// A file that a field names. It needs `view` in its building, or an open work item of the caller that shows it.
+    /// A file that a field names. It needs `view` in its building, for an entry the right to see that, or an open work item of the caller that shows it.
     ShowAttachment {
         route: GET "/api/v1/attachments/{file}",
         path: {

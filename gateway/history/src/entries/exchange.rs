@@ -137,7 +137,9 @@ impl History {
 
 pub(super) fn digests(connection: &Connection) -> rusqlite::Result<Digests> {
     let mut digests = Digests::new();
-    for at in connection.prepare_cached("SELECT closed_at FROM entries INDEXED BY entries_by_end")?.query_map([], |row| row.get::<_, i64>(0))? {
+    for at in
+        connection.prepare_cached("SELECT closed_at FROM entries INDEXED BY entries_by_end")?.query_map([], |row| row.get::<_, i64>(0))?
+    {
         let at = at?;
         let (count, sum) = digests.entry(at.div_euclid(DAY_MS)).or_default();
         *count += 1;
@@ -172,7 +174,8 @@ impl Service for EntryService {
                 rpc::respond(&body, async |DigestsRequest {}| self.0.query(|view| digests(view.connection)).await.map_err(failed)).await
             }
             DayRequest::METHOD => {
-                let respond = async |DayRequest { day, after }| self.0.query(move |view| page(view.connection, day, &after)).await.map_err(failed);
+                let respond =
+                    async |DayRequest { day, after }| self.0.query(move |view| page(view.connection, day, &after)).await.map_err(failed);
                 rpc::respond(&body, respond).await
             }
             _ => Err(RpcError::Rejected(format!("no method `{method}`"))),

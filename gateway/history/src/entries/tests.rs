@@ -67,7 +67,8 @@ async fn pages_have_what_the_filter_matches_whether_it_is_committed_or_not() {
             history.commit();
         }
     }
-    let periods = vec![(SiteId::new("north"), Timestamp(DAY), Timestamp(8 * DAY)), (SiteId::new("south"), Timestamp(0), Timestamp(2 * DAY))];
+    let periods =
+        vec![(SiteId::new("north"), Timestamp(DAY), Timestamp(8 * DAY)), (SiteId::new("south"), Timestamp(0), Timestamp(2 * DAY))];
     let filters = [
         (everything(), 40),
         (EntryFilter { only_late: true, ..everything() }, 13),

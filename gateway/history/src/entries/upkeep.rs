@@ -63,7 +63,8 @@ impl History {
             return Ok(0);
         }
         // The writer commits before it runs a job.
-        let newest: i64 = self.background().run(|connection| connection.query_row("SELECT ifnull(max(number), 0) FROM entries", [], |row| row.get(0)))?;
+        let newest: i64 =
+            self.background().run(|connection| connection.query_row("SELECT ifnull(max(number), 0) FROM entries", [], |row| row.get(0)))?;
         let connection = schema::open_for_reading(self.path())?;
         let found = rows_with_names(&connection, rules, newest).map_err(|error| HistoryError::File { path: self.path().into(), error })?;
         let Some(named) = found else { return Ok(0) };

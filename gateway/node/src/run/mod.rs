@@ -37,7 +37,9 @@ use anyhow::{Context, Result, bail};
 use spalla_broker::rpc::Tls;
 use spalla_broker::server::{Addresses, Broker};
 use spalla_consensus::{Engine, Gateway, GroupPlacement, GroupRef, Mesh, MeshConfig, RecordSink, span};
-use spalla_history::{BACKFILL_PREFIX, BackfillService, ENTRIES_PREFIX, EntryService, History, VISITS_PREFIX, VisitService, fetch_visits, keep_entries};
+use spalla_history::{
+    BACKFILL_PREFIX, BackfillService, ENTRIES_PREFIX, EntryService, History, VISITS_PREFIX, VisitService, fetch_visits, keep_entries,
+};
 use spalla_service::process::{prepare_process, stop_signal};
 use spalla_service::single_sign_on::SingleSignOn;
 use spalla_service::tasks::Tasks;

@@ -2,17 +2,19 @@
 
 use super::{clock, values};
 use crate::Rejection;
+use crate::core::attachments;
 use crate::core::context::ApplyContext;
 use crate::core::relay::{self, Receivers};
 use crate::record::{InstanceStatus, RecordBody};
 use crate::state::State;
 use crate::state::changes::Topic;
 use crate::state::register::{ChangedValue, EntryChange, RegisterEntry};
+use crate::state::retention::DAY_MS;
 use spalla_shared::audit::AuditAction;
 use spalla_shared::event::OwnEvent;
 use spalla_shared::flow::plan::Plan;
 use spalla_shared::id::{Actor, InstanceId, SiteId};
-use spalla_shared::resource::Register;
+use spalla_shared::resource::{ENTRIES_KEPT_DAYS_DEFAULT, Register};
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -31,9 +33,12 @@ pub(crate) fn for_start(state: &State, plan: &Plan, site: Option<&SiteId>, input
     let register = register_named(state, plan.process.as_ref().map_or("", |process| &process.register))?;
     check_room(state, 1)?;
     let is_field = |name: &str| name != "site" && (plan.input.schema.is_none() || register.field(name).is_some());
-    let given = input.as_object().map(|given| Value::object(given.iter().filter(|(name, _)| is_field(name)).map(|(name, value)| (name, value.clone()))));
+    let given = input
+        .as_object()
+        .map(|given| Value::object(given.iter().filter(|(name, _)| is_field(name)).map(|(name, value)| (name, value.clone()))));
     let site = state.group.site().or_else(|| site.cloned()).or_else(|| state.group.default_site());
-    let mut entry = build(state, &register, site, given.as_ref().unwrap_or(input), by).map_err(|reason| Rejection::new("invalid", reason))?;
+    let mut entry =
+        build(state, &register, site, given.as_ref().unwrap_or(input), by).map_err(|reason| Rejection::new("invalid", reason))?;
     entry.run = Some(Box::default());
     if register.stage_before_start().is_some() {
         (entry.began_at, entry.due) = (None, None);
@@ -79,6 +84,7 @@ pub(crate) fn open(context: &mut ApplyContext, id: &InstanceId, entry: RegisterE
     let first = entry.values.as_object().into_iter().flat_map(|values| values.iter());
     let changed: Vec<ChangedValue> =
         first.map(|(name, value)| ChangedValue { field: Arc::from(&**name), from: Value::Null, to: value.clone() }).collect();
+    attachments::keep(context, &entry.values, id.as_str(), entry.site.as_ref());
     context.state.entries.by_id.insert(id.clone(), Arc::new(entry));
     audit(context, id, &by, AuditAction::EntryOpened, &changed, Vec::new());
     announce(context, id, "opened");
@@ -111,6 +117,7 @@ pub(super) fn store(context: &mut ApplyContext, id: &InstanceId, given: &Value) 
         context.state.instances.insert(id.clone(), renamed);
     }
     entry.revision += 1;
+    attachments::keep(context, &entry.values, id.as_str(), entry.site.as_ref());
     context.state.entries.by_id.insert(id.clone(), Arc::new(entry));
     announce(context, id, "saved");
     clock::review(context, id);
@@ -145,6 +152,9 @@ pub(crate) fn close(context: &mut ApplyContext, id: &InstanceId, outcome: Instan
     }
     (entry.run, entry.closed) = (None, Some((now, outcome)));
     entry.revision += 1;
+    let kept_days = context.state.registers.get(&entry.register).and_then(|register| register.kept_days);
+    let kept_until = context.now.plus(u64::from(kept_days.unwrap_or(ENTRIES_KEPT_DAYS_DEFAULT)) * DAY_MS);
+    attachments::release(context, id.as_str(), kept_until);
     context.record(RecordBody::EntryClosed { id: id.clone(), entry: closed });
 }
 

@@ -81,7 +81,13 @@ pub(crate) fn add(
 }
 
 /// Checks a correction of master data.
-pub(super) fn check_key(state: &State, register: &Register, id: &InstanceId, entry: &Arc<RegisterEntry>, given: &Value) -> Result<(), Rejection> {
+pub(super) fn check_key(
+    state: &State,
+    register: &Register,
+    id: &InstanceId,
+    entry: &Arc<RegisterEntry>,
+    given: &Value,
+) -> Result<(), Rejection> {
     let mut changed = RegisterEntry::clone(entry);
     values::set(state, register, &mut changed, given).map_err(|reason| Rejection::new("invalid", reason))?;
     match state.entries_by_key(register, entry.site.as_ref()).get(&State::key_form(register, &changed.values)) {

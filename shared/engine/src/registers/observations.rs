@@ -57,7 +57,9 @@ pub(crate) fn event_delivered(context: &mut ApplyContext, event: &Event) {
     for register in registers {
         match judge(context.state, &register, &device, event) {
             Verdict::Nobody => {}
-            Verdict::Entry(id, task, observed) => _ = questions::deliver(context, &id, &task, &observed, &Actor::new(format!("device:{device}"))),
+            Verdict::Entry(id, task, observed) => {
+                _ = questions::deliver(context, &id, &task, &observed, &Actor::new(format!("device:{device}")))
+            }
             Verdict::Ask(to, question) => questions::ask(context, &register, to, question),
         }
     }
@@ -80,7 +82,8 @@ fn judge(state: &State, register: &Register, device: &DeviceId, event: &Event) -
     let seen = argument("match").as_str().and_then(|name| register.field(name)).and_then(|field| {
         let typed = event.data.get(&field.name)?;
         // What the field refuses, such as a plate that was half read, is still an arrival.
-        let parsed = field.parse(typed, &Locale::plain()).unwrap_or_else(|_| Value::from(typed.to_text().chars().take(40).collect::<String>()));
+        let parsed =
+            field.parse(typed, &Locale::plain()).unwrap_or_else(|_| Value::from(typed.to_text().chars().take(40).collect::<String>()));
         (!parsed.is_null()).then_some((field, parsed))
     });
     let mut candidates = candidates(state, register, &watchers, site.as_ref(), seen.as_ref());

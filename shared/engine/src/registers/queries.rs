@@ -71,12 +71,14 @@ impl State {
     pub fn entries_before_new_steps(&self, new: &Plan) -> (usize, usize) {
         let (mut running, mut before) = (0, 0);
         for instance in self.entries.by_id.keys().filter_map(|id| self.instances.get(id)) {
-            let Some(old) = self.plans.get(&instance.flow).filter(|old| old.key != new.key && old.key.full_name() == new.key.full_name()) else {
+            let Some(old) = self.plans.get(&instance.flow).filter(|old| old.key != new.key && old.key.full_name() == new.key.full_name())
+            else {
                 continue;
             };
             running += 1;
             let mut frames = instance.tokens.values().flat_map(|token| &token.frames);
-            let position = frames.find_map(|frame| if let Frame::List { list: TaskList::Root, index } = frame { Some(*index) } else { None });
+            let position =
+                frames.find_map(|frame| if let Frame::List { list: TaskList::Root, index } = frame { Some(*index) } else { None });
             let Some(next) = position.and_then(|position| next_in_version(old, position as usize, &Then::Continue, new)) else { continue };
             let known: BTreeSet<&Arc<str>> = old.tasks.iter().map(|task| &task.name).collect();
             let mut ahead = new.root.iter().skip(next).filter_map(|task| new.task(*task));

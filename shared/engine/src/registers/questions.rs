@@ -48,7 +48,13 @@ pub(super) fn ask(context: &mut ApplyContext, register: &Register, to: Arc<str>,
     choices.extend(is_arrival.then(|| Question::NEW.into()));
     choices.push(Question::NONE.into());
     let about = if is_arrival { "arrival" } else { "measurement" };
-    let data = [("about", about), ("register", &register.name), ("subject", register.label()), ("seen", &seen), ("device", question.device.as_str())];
+    let data = [
+        ("about", about),
+        ("register", &register.name),
+        ("subject", register.label()),
+        ("seen", &seen),
+        ("device", question.device.as_str()),
+    ];
     let data = Value::object(data.map(|(name, text)| (name, Value::from(text))));
     let id = work_items::open_without_flow(context, to, WorkItemKind::Approval { question: text.into(), choices, quorum: 1 }, data);
     context.state.timers.insert(Timer { due: question.expires_at, kind: TimerKind::QuestionExpiry });
@@ -114,7 +120,8 @@ pub(crate) fn work_item_answered(interpreter: &mut Interpreter, item: &WorkItemI
     };
     if let Err(reason) = outcome {
         let title = format!("Your answer `{choice}` has had no effect: {reason}");
-        let to = if by.as_str().starts_with("user:") { by.as_str().into() } else { work_items::owner_of(interpreter.context.state, None, None) };
+        let to =
+            if by.as_str().starts_with("user:") { by.as_str().into() } else { work_items::owner_of(interpreter.context.state, None, None) };
         work_items::open_without_flow(interpreter.context, to, WorkItemKind::task(title.into()), Value::empty_object());
     }
 }

@@ -108,7 +108,8 @@ pub(super) fn handle(
         }
         EntryAction::Back { stage } => {
             let earlier = earlier_stages(state, id).into_iter().find(|(title, _)| title == stage);
-            let (_, position) = earlier.ok_or_else(|| Rejection::new("conflict", format!("`{stage}` is not a stage before the current one")))?;
+            let (_, position) =
+                earlier.ok_or_else(|| Rejection::new("conflict", format!("`{stage}` is not a stage before the current one")))?;
             entries::record_change(interpreter.context, id, EntryChange { stage: Some(stage.clone()), ..change });
             trace::record_operator_action(interpreter.context, id, "back", by);
             go_back(interpreter, id, position);
@@ -124,7 +125,13 @@ pub(super) fn handle(
     Ok(Accepted::Applied)
 }
 
-fn check_correction(state: &State, register: &Register, id: &InstanceId, entry: &Arc<RegisterEntry>, given: &Value) -> Result<(), Rejection> {
+fn check_correction(
+    state: &State,
+    register: &Register,
+    id: &InstanceId,
+    entry: &Arc<RegisterEntry>,
+    given: &Value,
+) -> Result<(), Rejection> {
     if entry.run.is_none() {
         return master_data::check_key(state, register, id, entry, given);
     }
@@ -205,7 +212,9 @@ fn skippable<'a>(state: &'a State, id: &InstanceId) -> Result<Waiting<'a>, Obsta
         return Err(Obstacle::Several);
     }
     match &wait.token.wait {
-        Wait::Incident { problem, .. } if problem.status == 403 && !problem.kind.ends_with("/communication") => return Err(Obstacle::Policy),
+        Wait::Incident { problem, .. } if problem.status == 403 && !problem.kind.ends_with("/communication") => {
+            return Err(Obstacle::Policy);
+        }
         Wait::External(what) if &**what == "effect" => return Err(Obstacle::Busy),
         Wait::Ready(_) | Wait::Child(_) => return Err(Obstacle::Busy),
         _ => {}

@@ -52,6 +52,11 @@ impl Attachments {
         cases.filter_map(|id| self.cases.get(id)).map(|case| case.site.clone()).collect()
     }
 
+    /// The ids of the instances and entries that have the file.
+    pub fn cases_of(&self, file: &FileId) -> &[Arc<str>] {
+        self.by_file.get(file).map_or(&[], Vec::as_slice)
+    }
+
     pub(crate) fn cases(&self) -> &Cases {
         &self.cases
     }

@@ -21,8 +21,17 @@ pub enum Topic {
 }
 
 impl Topic {
-    pub const ALL: [Self; 9] =
-        [Self::Visits, Self::WorkItems, Self::Devices, Self::Instances, Self::Alarms, Self::Resources, Self::Areas, Self::Muster, Self::Entries];
+    pub const ALL: [Self; 9] = [
+        Self::Visits,
+        Self::WorkItems,
+        Self::Devices,
+        Self::Instances,
+        Self::Alarms,
+        Self::Resources,
+        Self::Areas,
+        Self::Muster,
+        Self::Entries,
+    ];
 
     pub fn as_str(self) -> &'static str {
         match self {

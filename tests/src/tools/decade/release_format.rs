@@ -76,7 +76,7 @@ fn insert(file: &Connection, group: &str, records: &[Record]) -> rusqlite::Resul
                 file.prepare_cached(sql)?.execute(values)?;
             }
             RecordBody::Task(task) => lines.push((record.ordinal, task)),
-            RecordBody::VisitsEnded { .. } => {}
+            RecordBody::VisitsEnded { .. } | RecordBody::EntryClosed { .. } => {}
         }
     }
     for lines in lines.chunk_by(|(_, one), (_, other)| one.instance == other.instance) {

@@ -50,7 +50,9 @@ async fn show(app: App, principal: Principal, ShowAttachment { file, query }: Sh
         let mut own = state.open_work_items().filter(|item| sight.is_asked(&state, item, state.building_of_work_item(item).as_ref()));
         own.any(|item| shows(item, &id))
     });
-    let is_allowed = |site: Option<&_>| is_asked || sight.views(site) || sight.sees_data(site, &Actor::system());
+    let of_entry = crate::api::registers::sees_file(&app, &principal, &id).await?;
+    let is_allowed =
+        |site: Option<&_>| is_asked || of_entry.unwrap_or_else(|| sight.views(site) || sight.sees_data(site, &Actor::system()));
     if !app.files.is_kept_for(id, is_allowed).await {
         return Err(not_found());
     }

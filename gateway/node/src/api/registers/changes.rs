@@ -110,7 +110,9 @@ fn parse(app: &App, site: &SiteId, fields: &[Field], typed: &serde_json::Value, 
     let mut typed = typed.clone();
     let state = app.loaded_group(&GroupId::of_site(site))?.state().read();
     for field in fields.iter().filter(|field| field.kind == FieldType::Entry) {
-        let Some(value) = typed.get_mut(&*field.name).filter(|value| value.as_str().is_some_and(|text| !text.trim().is_empty())) else { continue };
+        let Some(value) = typed.get_mut(&*field.name).filter(|value| value.as_str().is_some_and(|text| !text.trim().is_empty())) else {
+            continue;
+        };
         let register = field.register.as_ref().and_then(|name| state.declared_registers().get(name));
         let id = register.and_then(|register| {
             let key = register.field(&register.key)?;
@@ -155,7 +157,8 @@ async fn change(app: App, principal: Principal, ChangeEntry { id, body }: Change
         other => return Err(ApiError::invalid(format!("invalid `action` `{other}`; use correct, retry, go-on, back or close"))),
     };
     let reason = body.reason.unwrap_or_default().into();
-    let command = RegisterCommand::Change { id: located.found.id.clone(), action, reason, revision: body.revision, by: principal.actor.clone() };
+    let command =
+        RegisterCommand::Change { id: located.found.id.clone(), action, reason, revision: body.revision, by: principal.actor.clone() };
     propose_to(group, Command::Register(Box::new(command))).await?;
     Ok(Data { data: EntryChanged { id } })
 }

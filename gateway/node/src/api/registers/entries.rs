@@ -12,6 +12,7 @@ use spalla_api::{ApiError, Page, Read};
 use spalla_consensus::GroupRef;
 use spalla_engine::registers::repair;
 use spalla_shared::id::{InstanceId, SiteId};
+use spalla_shared::resource::FileId;
 use std::collections::BTreeMap;
 
 /// Cards in a column.
@@ -83,19 +84,40 @@ pub(super) struct Located {
 }
 
 pub(super) async fn locate(app: &App, principal: &Principal, id: &str) -> Result<Located, ApiError> {
-    let missing = || ApiError::not_found(format!("this gateway has no entry {id}, or you may not see it"));
+    let located = find(app, id).await?.and_then(|(found, group)| as_seen(app, principal, found, group));
+    located.ok_or_else(|| ApiError::not_found(format!("this gateway has no entry {id}, or you may not see it")))
+}
+
+/// Whether the caller sees an entry that has the file. `None`: it belongs to no entry.
+pub async fn sees_file(app: &App, principal: &Principal, file: &FileId) -> Result<Option<bool>, ApiError> {
+    let cases: Vec<_> =
+        app.local_groups().iter().flat_map(|group| group.state().read().kept_attachments().cases_of(file).to_vec()).collect();
+    let mut is_seen = None;
+    for case in cases {
+        let Some((found, group)) = find(app, &case).await? else { continue };
+        if *is_seen.insert(as_seen(app, principal, found, group).is_some()) {
+            break;
+        }
+    }
+    Ok(is_seen)
+}
+
+async fn find(app: &App, id: &str) -> Result<Option<(Found, Option<GroupRef>)>, ApiError> {
     let id = InstanceId::new(id);
-    let in_group = |group: GroupRef| {
+    for group in app.local_groups() {
         let state = group.state().read();
-        state.open_entry(&id).map(|entry| (Found::open(&state, &id, entry), Some(group)))
-    };
-    let (found, group) = match app.local_groups().into_iter().find_map(in_group) {
-        Some(open) => open,
-        None => (Found::closed((id.clone(), app.history.closed_entry(id).await.map_err(selection::internal)?.ok_or_else(missing)?)), None),
-    };
-    let seen = Seen::find(app, principal, &found.entry.register).map_err(|_| missing())?;
-    let site = found.entry.site.clone().filter(|site| seen.sites.contains(site)).ok_or_else(missing)?;
-    Ok(Located { seen, found, site, group })
+        if let Some(entry) = state.open_entry(&id) {
+            return Ok(Some((Found::open(&state, &id, entry), Some(group))));
+        }
+    }
+    let closed = app.history.closed_entry(id.clone()).await.map_err(selection::internal)?;
+    Ok(closed.map(|entry| (Found::closed((id, entry)), None)))
+}
+
+fn as_seen(app: &App, principal: &Principal, found: Found, group: Option<GroupRef>) -> Option<Located> {
+    let seen = Seen::find(app, principal, &found.entry.register).ok()?;
+    let site = found.entry.site.clone().filter(|site| seen.sites.contains(site))?;
+    Some(Located { seen, found, site, group })
 }
 
 impl Located {

@@ -35,7 +35,9 @@ async fn export(app: App, principal: Principal, ExportEntries { name, query }: E
     }
     let missing = selection::sites_missing(&app, &selection.filter);
     if let Some(site) = missing.first().filter(|_| query.state.as_deref() != Some("closed")) {
-        return Err(ApiError::invalid(format!("this gateway lacks the open entries of `{site}`; choose a building, or only closed entries")));
+        return Err(ApiError::invalid(format!(
+            "this gateway lacks the open entries of `{site}`; choose a building, or only closed entries"
+        )));
     }
     let (found, _) = selection.page(&app, None, ROWS_MAX).await?;
     let target = format!("{} entries of {name}", found.len()).into();
@@ -56,7 +58,9 @@ fn write(format: Format, seen: &Seen, rows: &Rows, found: &[Found]) -> Result<Ve
     let names: Vec<&str> = fields.iter().map(String::as_str).chain(OWN_COLUMNS).chain(of_stages.iter().map(String::as_str)).collect();
     let table = found.iter().map(|found| cells(seen, rows, &stages, found));
     match format {
-        Format::Json => serde_json::to_vec(&found.iter().map(|found| rows.row(found)).collect::<Vec<_>>()).map_err(|error| error.to_string()),
+        Format::Json => {
+            serde_json::to_vec(&found.iter().map(|found| rows.row(found)).collect::<Vec<_>>()).map_err(|error| error.to_string())
+        }
         Format::Xlsx => {
             let numbers_from = fields.len() + OWN_COLUMNS.len() - 1;
             workbook("Entries", &names, numbers_from, &table.collect::<Vec<_>>()).map_err(|error| error.to_string())

@@ -35,8 +35,11 @@ async fn show(app: App, principal: Principal, ShowEntryFigures { name, query }: 
 
     let by = grouped_by(&seen, query.by.as_deref())?;
     let rows = Rows::new(&app, &seen.register);
-    let buildings: BTreeMap<SiteId, _> =
-        seen.sites.iter().map(|site| (site.clone(), (mesh.site_title(site.as_str()).to_string(), mesh.time_zone_of_entries(Some(site)).rules))).collect();
+    let buildings: BTreeMap<SiteId, _> = seen
+        .sites
+        .iter()
+        .map(|site| (site.clone(), (mesh.site_title(site.as_str()).to_string(), mesh.time_zone_of_entries(Some(site)).rules)))
+        .collect();
     let add = move |tally: &mut Tally, entry: &RegisterEntry| {
         let Some((began_at, (title, zone))) = entry.began_at.zip(entry.site.as_ref().and_then(|site| buildings.get(site))) else { return };
         let group = by.as_ref().map_or_else(|| title.clone(), |field| rows.text(field, entry.value(&field.name), entry.site.as_ref()));

@@ -38,7 +38,8 @@ async fn import(app: App, principal: Principal, ImportEntries { name, query, bod
     let sheet = tokio::task::spawn_blocking(move || read(body.0, &of_reader, &options, rows_max)).await;
     let sheet = sheet.map_err(|error| ApiError::internal(error.to_string()))??;
 
-    let columns: Vec<Option<&Field>> = sheet.columns.iter().map(|column| fields.get(column.field.as_ref()?.parse::<usize>().ok()?)).collect();
+    let columns: Vec<Option<&Field>> =
+        sheet.columns.iter().map(|column| fields.get(column.field.as_ref()?.parse::<usize>().ok()?)).collect();
     let is_missing = |field: &&Field| (field.required || field.name == seen.register.key) && !columns.contains(&Some(*field));
     let ignored = sheet.columns.iter().filter(|column| column.field.is_none() && !column.heading.is_empty());
     let mut report = EntryImport {
@@ -68,9 +69,14 @@ fn read(bytes: bytes::Bytes, fields: &[Field], query: &EntryImportQuery, rows_ma
     let headings: Vec<String> = fields.iter().map(headings).collect();
     let columns: Vec<(&'static str, &str)> = POSITIONS.iter().map(String::as_str).zip(headings.iter().map(String::as_str)).collect();
     let limits = format!("at most {rows_max} rows; split it");
-    let options =
-        ListOptions { sheet: query.sheet.as_deref(), encoding: query.encoding.as_deref(), upload_limits: Some(&limits), ..ListOptions::default() };
-    let sheet = crate::lists::read(bytes, &columns, options).map_err(|cause| ApiError::invalid(format!("cannot read the list: {cause}")))?;
+    let options = ListOptions {
+        sheet: query.sheet.as_deref(),
+        encoding: query.encoding.as_deref(),
+        upload_limits: Some(&limits),
+        ..ListOptions::default()
+    };
+    let sheet =
+        crate::lists::read(bytes, &columns, options).map_err(|cause| ApiError::invalid(format!("cannot read the list: {cause}")))?;
     if sheet.rows.len() > rows_max {
         return Err(ApiError::invalid(format!("the list is too large: {limits}")));
     }
@@ -78,7 +84,13 @@ fn read(bytes: bytes::Bytes, fields: &[Field], query: &EntryImportQuery, rows_ma
 }
 
 /// Returns the rows that add or change something.
-fn check_rows(target: &Target, sheet: &Sheet, columns: &[Option<&Field>], query: &EntryImportQuery, report: &mut EntryImport) -> Vec<Value> {
+fn check_rows(
+    target: &Target,
+    sheet: &Sheet,
+    columns: &[Option<&Field>],
+    query: &EntryImportQuery,
+    report: &mut EntryImport,
+) -> Vec<Value> {
     let (state, register) = (target.group.state().read(), &target.seen.register);
     let by_key = state.entries_by_key(register, Some(&target.site));
     let (mut keys, mut rows) = (BTreeSet::new(), Vec::new());
@@ -105,14 +117,17 @@ fn check_rows(target: &Target, sheet: &Sheet, columns: &[Option<&Field>], query:
                 continue;
             }
         };
-        let is_same = |entry: &RegisterEntry| values.as_object().is_some_and(|all| all.iter().all(|(name, value)| entry.value(name) == value));
+        let is_same =
+            |entry: &RegisterEntry| values.as_object().is_some_and(|all| all.iter().all(|(name, value)| entry.value(name) == value));
         // With a flow, one key can have several entries, such as one for each day.
         let (key, known) = match target.seen.plan {
             Some(_) => (values.to_json(), state.entries_of(&register.name).map(|(_, entry)| entry).find(|entry| is_same(entry))),
             None => (State::key_form(register, &values), by_key.get(&State::key_form(register, &values)).map(|(_, entry)| *entry)),
         };
         match known {
-            _ if !keys.insert(key) => report.problems.push(problem(&register.key, "duplicate", "an earlier row has this entry; remove one")),
+            _ if !keys.insert(key) => {
+                report.problems.push(problem(&register.key, "duplicate", "an earlier row has this entry; remove one"))
+            }
             Some(entry) if is_same(entry) => report.unchanged += 1,
             Some(_) => {
                 report.changed += 1;

@@ -36,7 +36,8 @@ pub(super) fn stages(seen: &Seen) -> Vec<StageRow> {
 /// What new versions of flows mean for the entries that are running.
 pub fn running_entries(app: &App, plans: &[Plan]) -> Vec<String> {
     let finding = |plan: &Plan| {
-        let counts: Vec<(usize, usize)> = app.local_groups().iter().map(|group| group.state().read().entries_before_new_steps(plan)).collect();
+        let counts: Vec<(usize, usize)> =
+            app.local_groups().iter().map(|group| group.state().read().entries_before_new_steps(plan)).collect();
         let (running, before) = counts.into_iter().fold((0, 0), |sum, count| (sum.0 + count.0, sum.1 + count.1));
         let text = format!("flow {}: {running} running entries take it at their next stage; {before} of them come to a new step", plan.key);
         (running > 0).then_some(text)

@@ -11,6 +11,7 @@ mod rows;
 mod selection;
 
 use super::Routes;
+pub(super) use entries::sees_file;
 pub(super) use list::running_entries;
 
 pub fn routes() -> Routes {

@@ -61,7 +61,8 @@ impl Rows {
             FieldType::Entry => self.groups.iter().find_map(|state| Some(state.open_entry(&InstanceId::new(id))?.label.to_string())),
             _ => None,
         });
-        name.filter(|name| !name.is_empty()).unwrap_or_else(|| field.text(value, &Locale::in_zone(&self.mesh.time_zone_of_entries(site).rules)))
+        name.filter(|name| !name.is_empty())
+            .unwrap_or_else(|| field.text(value, &Locale::in_zone(&self.mesh.time_zone_of_entries(site).rules)))
     }
 
     pub fn name(&self, actor: &Actor) -> String {

@@ -59,7 +59,13 @@ pub fn day_text(at: WallTime) -> String {
 }
 
 /// `days`: the first and the last one.
-pub fn filter(app: &App, seen: &Seen, site: Option<&str>, days: (Option<WallTime>, Option<WallTime>), search: Option<&str>) -> Result<EntryFilter, ApiError> {
+pub fn filter(
+    app: &App,
+    seen: &Seen,
+    site: Option<&str>,
+    days: (Option<WallTime>, Option<WallTime>),
+    search: Option<&str>,
+) -> Result<EntryFilter, ApiError> {
     if let Some(site) = site.filter(|site| !seen.sites.contains(&SiteId::new(site))) {
         return Err(ApiError::not_found(format!("there is no building `{site}`, or you may not see its entries")));
     }
@@ -93,7 +99,8 @@ pub fn open(app: &App, filter: &EntryFilter) -> Vec<Found> {
     let (now, mut found) = (now(app), Vec::new());
     for group in app.local_groups() {
         let state = group.state().read();
-        found.extend(state.open_entries().filter(|(_, entry)| filter.matches(entry, now)).map(|(id, entry)| Found::open(&state, id, entry)));
+        found
+            .extend(state.open_entries().filter(|(_, entry)| filter.matches(entry, now)).map(|(id, entry)| Found::open(&state, id, entry)));
     }
     found
 }
@@ -122,14 +129,21 @@ impl Selection {
         let days = (day("from", &query.from)?, day("until", &query.until)?);
         let filter = filter(app, seen, query.site.as_deref(), days, query.search.as_deref())?;
         let open = open(app, &filter);
-        Ok(Self { filter: EntryFilter { only_late: state == "late", ..filter }, open, state: state.into(), stage: query.stage.clone(), now: now(app) })
+        Ok(Self {
+            filter: EntryFilter { only_late: state == "late", ..filter },
+            open,
+            state: state.into(),
+            stage: query.stage.clone(),
+            now: now(app),
+        })
     }
 
     /// The newest `limit` entries before a position, and the number of all.
     pub async fn page(&self, app: &App, before: Option<(Timestamp, InstanceId)>, limit: usize) -> Result<(Vec<Found>, usize), ApiError> {
         let selected = self.open.iter().filter(|found| self.selects(found));
         let mut total = selected.clone().count();
-        let mut page: Vec<Found> = selected.filter(|found| before.as_ref().is_none_or(|(at, id)| found.position() < (*at, id))).cloned().collect();
+        let mut page: Vec<Found> =
+            selected.filter(|found| before.as_ref().is_none_or(|(at, id)| found.position() < (*at, id))).cloned().collect();
         if self.stage.is_none() && matches!(self.state.as_str(), "closed" | "all" | "late") {
             let (closed, count) = app.history.closed_entries(self.filter.clone(), before, limit).await.map_err(internal)?;
             // One that was closed after the state was read is in both.

@@ -1,6 +1,6 @@
 //! Flows in a deploy. A version never changes; `flows::versions` enables, disables and removes it.
 
-use super::{AfterDeploy, check_declared, Deployable, Index, Permission, Stage, joined};
+use super::{AfterDeploy, Deployable, Index, Permission, Stage, check_declared, joined};
 use crate::core::context::ApplyContext;
 use crate::registers::checks;
 use crate::state::{Flow, State};
@@ -8,7 +8,7 @@ use spalla_shared::connector::{Connection, Connector};
 use spalla_shared::flow::plan::{Call, FlowKey, Plan, Scope, TaskKind};
 use spalla_shared::flow::{self, check_connection_calls};
 use spalla_shared::id::Actor;
-use spalla_shared::resource::{Register, FlowDocument, Resource, Site};
+use spalla_shared::resource::{FlowDocument, Register, Resource, Site};
 use spalla_shared::semantics::BUILDING_WORK;
 use spalla_shared::suggest;
 use spalla_shared::value::Value;

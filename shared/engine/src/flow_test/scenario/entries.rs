@@ -15,7 +15,8 @@ pub fn command(world: &World, step: &Value, instance: Option<InstanceId>, number
         Some("add") => {
             let register = text("register").ok_or("`add` needs `register`")?;
             let site = world.state.group.default_site().unwrap_or_else(|| SiteId::new("hq"));
-            let add = RegisterCommand::Add { register, site, rows: vec![values], may_change: true, key: format!("scenario-{number}").into(), by };
+            let add =
+                RegisterCommand::Add { register, site, rows: vec![values], may_change: true, key: format!("scenario-{number}").into(), by };
             return Ok(Command::Register(Box::new(add)));
         }
         Some("correct") => EntryAction::Correct { values },

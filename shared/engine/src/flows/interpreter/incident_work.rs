@@ -31,7 +31,8 @@ impl Interpreter<'_, '_> {
         let reason: String = problem.detail.as_deref().unwrap_or(&problem.title).chars().take(REASON_LEN_MAX).collect();
         let subject = key.map_or_else(|| cursor.plan.title.to_string(), |key| format!("{} {key}", cursor.plan.title));
         let title = format!("{subject} has stopped: {reason}");
-        let data = json!({ "about": "stopped", "subject": subject, "reason": reason, "instance": cursor.id, "entry": entry.map(|(id, _)| id) });
+        let data =
+            json!({ "about": "stopped", "subject": subject, "reason": reason, "instance": cursor.id, "entry": entry.map(|(id, _)| id) });
         let next = json!({ "title": "What now?", "enum": ["retry", "cancel"] });
         let mut kind = WorkItemKind::task(title.into());
         if let WorkItemKind::Task { form, .. } = &mut kind {
@@ -68,7 +69,8 @@ impl Interpreter<'_, '_> {
             return self.end_instance(id, InstanceStatus::Cancelled, Value::Null, None);
         }
         self.context.audit(by, AuditAction::OperatorRetry, id.as_str(), Value::Null);
-        if let Some(instance) = self.instance_mut(id).filter(|instance| instance.incident.as_ref().is_some_and(|open| open.token == token)) {
+        if let Some(instance) = self.instance_mut(id).filter(|instance| instance.incident.as_ref().is_some_and(|open| open.token == token))
+        {
             restore::record_retry(instance);
         }
         self.restart_task(id, token);

@@ -5,7 +5,8 @@ use crate::registers::repair::{Obstacle, obstacle};
 
 const POST: &str = "post: { call: http, with: { method: post, endpoint: 'https://erp.example.com', body: '${ $entry.order }' }, \
     metadata: { spalla/milestone: Post } }";
-const APPROVE: &str = "approve: { call: human.approval, with: { to: 'role:boss', question: Fine }, metadata: { spalla/milestone: Approve } }";
+const APPROVE: &str =
+    "approve: { call: human.approval, with: { to: 'role:boss', question: Fine }, metadata: { spalla/milestone: Approve } }";
 
 #[test]
 fn an_incident_is_a_work_item_for_as_long_as_it_lasts_however_it_ends() {

@@ -99,7 +99,8 @@ fn the_audit_trail_has_old_and_new_values_unless_they_are_personal() {
     let mut yard = yard(&[&step("One")]);
     let id = yard.start(r#"{"plate": "A 1", "order": "P1", "driver": "Ada Lovelace"}"#);
     yard.correct(&id, r#"{"order": "P2", "driver": "Ada King"}"#).unwrap();
-    let records = yard.records.iter().filter_map(|record| if let RecordBody::Audit(audit) = record { Some(audit.data.to_json()) } else { None });
+    let records =
+        yard.records.iter().filter_map(|record| if let RecordBody::Audit(audit) = record { Some(audit.data.to_json()) } else { None });
     let trail = records.collect::<String>();
     assert!(trail.contains(r#""order":{"from":"P1","to":"P2"}"#) && !trail.contains("Ada"), "{trail}");
 

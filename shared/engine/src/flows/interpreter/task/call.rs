@@ -110,7 +110,9 @@ impl Interpreter<'_, '_> {
         if let Some(problem) = self.held_after_restore(&cursor, &request.uri, || Repetition::of_http(&request)) {
             return self.hold_task(cursor, problem);
         }
-        if let Some(problem) = self.held_as_repetition(&cursor, |_| request.opens || !matches!(&*request.method, "get" | "head" | "options")) {
+        if let Some(problem) =
+            self.held_as_repetition(&cursor, |_| request.opens || !matches!(&*request.method, "get" | "head" | "options"))
+        {
             return self.hold_task(cursor, problem);
         }
         let now = self.context.now;
