@@ -289,7 +289,7 @@ impl Operation {
         self.request.method.is_read() && !self.opens
     }
     /// Whether it can send a notification to one person.
-    fn can_reach_people(&self) -> bool {
+    pub fn can_reach_people(&self) -> bool {
         let required = self.with.get("required").and_then(Value::as_array).unwrap_or_default();
         let has_arguments = required.len() == 2 && ["to", "text"].iter().all(|name| required.contains(&Value::from(*name)));
         has_arguments && self.prepare.is_none() && !self.opens

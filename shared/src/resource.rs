@@ -28,6 +28,7 @@ mod profile;
 mod read;
 mod register;
 mod role;
+mod rota;
 mod schedule;
 mod settings;
 mod site;
@@ -69,6 +70,7 @@ pub use read::violation_to_diagnostic;
 pub use read::{ResourceFile, read, read_with_warnings, schemas};
 pub use register::{ENTRIES_KEPT_DAYS_DEFAULT, Register, RegisterTarget};
 pub use role::Role;
+pub use rota::{Rota, RotaException, Rotation, Shift};
 pub use schedule::{Day, MINUTES_PER_DAY, Period, Schedule, TimeOfDay};
 pub use settings::FlowSettings;
 pub use site::{Floor, Site};
@@ -205,6 +207,7 @@ kinds! {
     "badge" => Badge(Badge),
     "printer" => Printer(Printer),
     "register" => Register(Register),
+    "rota" => Rota(Rota),
 }
 
 /// A checked flow document as canonical JSON.

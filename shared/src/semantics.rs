@@ -91,6 +91,8 @@ pub const SITE_FIRST: u32 = 4;
 pub const FIELDS: u32 = 4;
 /// The command `DeclineVersion`.
 pub const DECLINED_VERSIONS: u32 = 4;
+/// Due times, escalation, rounds, answered checks and fields of work items; teams on duty; links for people without an account.
+pub const WORK_FORMS: u32 = 4;
 /// The command `Press`: the buttons for doors act whatever flows are deployed.
 pub const BUTTONS: u32 = 4;
 /// Flows of a site use pools, and end badges and the credentials of the mesh group.
@@ -231,6 +233,25 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("function", "device.command.targets", 3),
     ("function", "entry.*", 4),
     ("function", "device.list*", 3),
+    ("function", "human.approval.ask*", 4),
+    ("function", "human.approval.callAfter*", 4),
+    ("function", "human.approval.due*", 4),
+    ("function", "human.approval.escalate*", 4),
+    ("function", "human.approval.notBy*", 4),
+    ("function", "human.approval.show*", 4),
+    ("function", "human.approval.to=duty:*", 4),
+    ("function", "human.task.ask*", 4),
+    ("function", "human.task.callAfter*", 4),
+    ("function", "human.task.checks*", 4),
+    ("function", "human.task.due*", 4),
+    ("function", "human.task.escalate*", 4),
+    ("function", "human.task.every*", 4),
+    ("function", "human.task.notBy*", 4),
+    ("function", "human.task.show*", 4),
+    ("function", "human.task.until*", 4),
+    ("function", "human.task.to=duty:*", 4),
+    ("function", "human.task.to=link:*", 4),
+    ("function", "notify.send.to=duty:*", 4),
     ("function", "notify.send.via", 3),
     ("function", "visit.update*", 2),
     ("function", "visit.*", 3),
@@ -281,6 +302,7 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("role", "allows=muster", 4),
     ("role", "allows=passes", 2),
     ("role", "allows=watchlist", 3),
+    ("rota", "*", 4),
     ("schedule", "*", 3),
     ("settings", "*", 3),
     ("site", "address", 3),

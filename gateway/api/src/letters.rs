@@ -81,6 +81,7 @@ pub struct WorkDraft<'a> {
     pub problem: Option<&'a spalla_shared::health::Problem>,
     /// That problem has ended.
     pub is_over: bool,
+    pub is_overdue: bool,
     /// It is an alarm that was reported so much later than it happened.
     pub late_minutes: Option<u64>,
     pub link: &'a str,

@@ -21,8 +21,13 @@ async fn show(client: Client, Path(token): Path<String>) -> Result<Response, Pag
 
 async fn page(client: &Client, token: &str, typed: &Typed, problem: Option<Value>) -> Result<Response, PageError> {
     let link = client.call(ShowWorkItemLink { token: token.into() }).await?.data;
-    let answer = work_items::form(link.work_item.as_ref(), typed);
-    client.public_page("pages/approval.html", json!({ "zone": link.time_zone, "link": link, "answer": answer, "problem": problem })).await
+    let answer = work_items::form(link.work_item.as_ref(), typed, &client.language);
+    client
+        .public_page(
+            "pages/approval.html",
+            json!({ "zone": link.time_zone, "link": link, "token": token, "answer": answer, "problem": problem }),
+        )
+        .await
 }
 
 async fn answer(client: Client, Path(token): Path<String>, Form(typed): Form<Typed>) -> Result<Response, PageError> {

@@ -70,6 +70,7 @@ mod qr;
 mod reports;
 mod requests;
 mod resource_forms;
+mod rotas;
 mod scan;
 mod sentences;
 pub mod session;
@@ -167,6 +168,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(people_invitations::routes())
         .merge(requests::routes())
         .merge(resource_forms::routes())
+        .merge(rotas::routes())
         .merge(scan::routes())
         .merge(settings::routes())
         .merge(setup::routes())

@@ -104,7 +104,8 @@ impl Words {
         let called = |kind: &str, name: &str| self.get(language, &format!("actor-{kind}"), &FluentArgs::from_iter([("name", name)]));
         match id.split_once(':') {
             Some((kind @ ("flow" | "token" | "cloud" | "node" | "local" | "group"), name)) if !name.contains(' ') => called(kind, name),
-            Some(("role", role)) => sentence_case(role.split('@').next().unwrap_or(role)),
+            Some(("link", address)) => address.to_owned(),
+            Some(("role" | "duty", role)) => sentence_case(role.split('@').next().unwrap_or(role)),
             _ if id == "system" => called("system", ""),
             _ if is_opaque(&id) => called("unknown", ""),
             _ => id.split(' ').map(without_place).collect::<Vec<_>>().join(" "),

@@ -196,7 +196,7 @@ fn role_name(state: &State, text: &str, sites: Value) -> String {
             .or_else(default)
             .unwrap_or_else(|| if role.contains('@') { role.into() } else { spalla_shared::diagram::sentence_case(role) })
     };
-    let text = text.strip_prefix("role:").unwrap_or(text);
+    let text = spalla_shared::recipient::role_of(text).unwrap_or(text);
     match text.rsplit_once('@') {
         Some((role, site)) if is_site(site) => format!("{} ({})", title(role), site_name(site, sites.clone())),
         _ => title(text),

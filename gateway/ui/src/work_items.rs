@@ -4,7 +4,7 @@ use super::client::Client;
 use super::error::ApiRefusal;
 use super::forms::{self, Typed};
 use super::settings::PendingChange;
-use super::{PageError, Ui, visits, work_roll_calls};
+use super::{PageError, Ui, translations, visits, work_roll_calls};
 use axum::Router;
 use axum::extract::{Form, Path, Query};
 use axum::response::{IntoResponse, Redirect, Response};
@@ -15,9 +15,10 @@ use spalla_api::PageQuery;
 use spalla_api::devices::list::{DeviceQuery, DeviceRow, ListDevices};
 use spalla_api::flows::requests::{RequestRow, ShowMilestones};
 use spalla_api::flows::work_items::{
-    CompleteWorkItem, ListWorkItems, ShowWorkItem, WorkItemCompletion, WorkItemQuery, WorkItemResponse, WorkItemRow,
+    CompleteWorkItem, ListWorkItems, ShowWorkItem, WorkItemCheck, WorkItemCompletion, WorkItemQuery, WorkItemResponse, WorkItemRow,
 };
 use spalla_api::resources::pending_changes::{ListPendingChanges, PendingChangeRow};
+use spalla_shared::field::{Field, FieldType};
 use spalla_shared::id::WorkItemId;
 
 /// Work items on one page.
@@ -76,7 +77,7 @@ async fn item_page(client: &Client, id: &WorkItemId, typed: &Typed, problem: Opt
     let roll_calls = work_roll_calls::of(client, &item).await;
     let request = if visit.is_none() { request(client, &item).await } else { None };
     let values = json!({
-        "site": visit.as_ref().and_then(|visit| visit.site.as_ref()), "item": item, "device": device, "answer": form(Some(&item), typed),
+        "site": visit.as_ref().and_then(|visit| visit.site.as_ref()), "item": item, "device": device, "answer": form(Some(&item), typed, &client.language),
         "may_answer": may_answer.unwrap_or(true), "problem": problem, "change": change.map(PendingChange::from), "visit": visit,
         "watch_list": watch_list, "door_names": door_names, "roll_calls": roll_calls, "request": request,
     });
@@ -127,21 +128,63 @@ async fn complete(client: Client, Path(id): Path<WorkItemId>, Form(typed): Form<
 }
 
 /// For `parts/answer.html`. `item` is `None` if it is no longer open.
-pub fn form(item: Option<&WorkItemRow>, typed: &Typed) -> Value {
+pub fn form(item: Option<&WorkItemRow>, typed: &Typed, language: &str) -> Value {
     let key = typed.get("key").cloned().unwrap_or_else(|| format!("{:032x}", rand::random::<u128>()));
     let (schema, zone) = schema_and_zone(item);
-    json!({ "fields": forms::fields(schema, typed, zone), "comment": typed.get("comment"), "key": key })
+    let asked = asked_fields(item);
+    let fields = match item {
+        _ if asked.is_empty() => json!(forms::fields(schema, typed, zone)),
+        Some(item) if typed.is_empty() => {
+            let values = item.ask.iter().map(|asked| (asked.field.name.to_string(), asked.value.clone())).collect();
+            json!(forms::controls(&asked, &forms::stored(&asked, &Value::Object(values), zone)))
+        }
+        _ => json!(forms::controls(&asked, typed)),
+    };
+    let line = |(number, check): (usize, &WorkItemCheck)| {
+        let name = format!("check.{number}");
+        let field = Field { title: Some(translations::text(language, "check-photo", &[]).into()), ..photo_field(number) };
+        let mut photo = json!(forms::controls(&[field], typed));
+        // It is needed whenever it is shown, but a browser must not insist on it while it is hidden.
+        photo[0]["is_required"] = json!(true);
+        json!({ "text": check.text, "answer": typed.get(&name), "name": name, "photo": check.needs_photo.then_some(photo) })
+    };
+    let checks: Vec<Value> = item.into_iter().flat_map(|item| &item.checks).enumerate().map(line).collect();
+    json!({ "fields": fields, "checks": checks, "comment": typed.get("comment"), "key": key })
 }
 
 /// What was typed into [`form`], as the API takes it.
 pub fn completion(item: Option<&WorkItemRow>, typed: &Typed) -> WorkItemCompletion {
-    let (choice, (schema, zone)) = (typed.get("choice").cloned(), schema_and_zone(item));
+    let choice = typed.get("choice").cloned();
+    let (schema, zone) = schema_and_zone(item);
+    let asked = asked_fields(item);
+    let answers = if asked.is_empty() {
+        choice.is_none().then(|| forms::answers(schema, typed, zone))
+    } else {
+        Some(forms::typed_values(&asked, typed))
+    };
+    let line = |number: usize| {
+        let answer = typed.get(&format!("check.{number}"));
+        let field = photo_field(number);
+        let photo = forms::typed_values(std::slice::from_ref(&field), typed)[&*field.name].take();
+        json!({ "answer": answer, "photo": if answer.is_some_and(|answer| answer == "not-ok") { photo } else { Value::Null } })
+    };
+    let lines = item.map_or(0, |item| item.checks.len());
     WorkItemCompletion {
-        answers: choice.is_none().then(|| forms::answers(schema, typed, zone)),
+        answers,
         choice,
+        checks: (lines > 0).then(|| (0..lines).map(line).collect()),
         comment: typed.get("comment").and_then(|comment| forms::given(comment)),
         key: typed.get("key").cloned(),
     }
+}
+
+fn asked_fields(item: Option<&WorkItemRow>) -> Vec<Field> {
+    item.into_iter().flat_map(|item| &item.ask).map(|asked| asked.field.clone()).collect()
+}
+
+/// No field of a flow can have this name.
+fn photo_field(line: usize) -> Field {
+    Field::new(&format!("{line}-photo"), FieldType::Photo)
 }
 
 fn schema_and_zone(item: Option<&WorkItemRow>) -> (&Value, &str) {

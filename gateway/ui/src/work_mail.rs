@@ -24,6 +24,7 @@ pub fn write(draft: &WorkDraft) -> (String, String, String) {
     };
     let (subject, heading) =
         if draft.is_over { ("work-mail-over-subject", "work-mail-over-heading") } else { ("work-mail-subject", "work-mail-heading") };
+    let subject = if draft.is_overdue { "work-mail-overdue-subject" } else { subject };
     let subject = words(language, subject, &[("title", shortened(&title))]);
     let facts: Vec<(String, &str)> = building.map(|building| (say("visit-building"), building)).into_iter().collect();
     let place: String = facts.iter().map(|(label, value)| format!("{label}: {value}\n\n")).collect::<Vec<_>>().concat();

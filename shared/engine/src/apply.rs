@@ -275,6 +275,7 @@ fn fire_timer(interpreter: &mut Interpreter, timer: Timer) {
         TimerKind::AreaAnswerDue { question } => control::resume_decision(interpreter.context, &question, None),
         TimerKind::TokenReview => identity::token_expiry::review(interpreter.context),
         TimerKind::LastDayReview => lifecycle::review_last_days(interpreter.context),
+        TimerKind::WorkItemDue { item } => crate::work::escalation::handle_due(interpreter.context, &item),
         TimerKind::RollCallExpiry => muster::handle_expiry(interpreter.context),
         TimerKind::ReadingLasted(watched) => {
             if let Some(event) = reading_changes::lasted(interpreter.context, &watched, timer.due) {

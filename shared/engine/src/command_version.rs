@@ -37,6 +37,7 @@ impl Command {
             Self::WorkItem { action, .. } => match action {
                 WorkItemAction::Choose { .. } | WorkItemAction::Complete { .. } | WorkItemAction::Claim => BASELINE,
                 WorkItemAction::DecideChange { .. } => SECOND,
+                WorkItemAction::Answer(_) => spalla_shared::semantics::WORK_FORMS,
                 WorkItemAction::Alarm(_) => spalla_shared::semantics::DOORS,
                 WorkItemAction::ChooseByLink { .. } | WorkItemAction::CompleteByLink { .. } | WorkItemAction::RecordLinks { .. } => {
                     spalla_shared::semantics::GOVERNANCE

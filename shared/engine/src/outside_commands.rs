@@ -32,6 +32,10 @@ impl Command {
                     answers.edit_texts(mark);
                     comment.edit_texts(mark);
                 }
+                WorkItemAction::Answer(answer) => {
+                    [&mut answer.choice, &mut answer.comment].into_iter().for_each(|text| text.edit_texts(mark));
+                    [&mut answer.answers, &mut answer.checks].into_iter().for_each(|value| value.edit_texts(mark));
+                }
                 WorkItemAction::Claim | WorkItemAction::RecordLinks { .. } | WorkItemAction::Alarm(_) => {}
             },
             Self::Operator { action: OperatorAction::Cancel { reason }, .. } => reason.edit_texts(mark),

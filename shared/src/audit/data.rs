@@ -131,6 +131,11 @@ record_data! {
         until "until": Option<Timestamp>,
         choice "choice": Text,
         answers "answers": Option<Value>,
+        /// What the form has called each of the `answers`, by name.
+        labels "labels": Option<Value>,
+        /// Each line of the checklist: its `text`, its `answer` and its `photo`.
+        checks "checks": Option<Value>,
+        due "due": Option<Timestamp>,
         comment "comment": Option<Value>,
         /// `link` or `handed-link`, unless the person was logged in.
         via "via": Option<Value>,

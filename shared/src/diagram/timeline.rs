@@ -77,7 +77,7 @@ fn known_arguments(with: &Value, people: &BTreeMap<String, String>) -> BTreeMap<
     let known = |(name, value): (&String, &Value)| {
         let value = match value.as_str() {
             // A phone number or address says less than “the visitor”.
-            Some(to) if name == "to" && !to.starts_with("role:") => FlowValue::from(format!("user:{}", people.get(to)?)),
+            Some(to) if name == "to" && crate::recipient::role_of(to).is_none() => FlowValue::from(format!("user:{}", people.get(to)?)),
             _ => FlowValue::from(value),
         };
         Some((name.as_str().into(), value))

@@ -119,6 +119,8 @@ pub fn recipient(value: &Value) -> String {
     match text.split_once(':') {
         // The name of a setting says who is meant.
         Some(("role", role)) => lower_words(role.trim_matches(['‹', '›'])),
+        Some(("duty", role)) => format!("{} on duty", lower_words(role.trim_matches(['‹', '›']))),
+        Some(("link", _)) => "somebody with a link".into(),
         Some(("user", person)) => person_name(person),
         _ if text.is_empty() => "a person".into(),
         _ => person_name(&text),

@@ -59,6 +59,7 @@ pub const FILTERED: &[(&str, &str)] = &[
     ("ListDoorsOfPerson", "/access/people/anna/doors?all=true"),
     ("ListPassages", "/access/passages"),
     ("ListAreas", "/areas"),
+    ("ListDuties", "/duties"),
     ("ShowArea", "/areas/gates"),
     ("ListCardReaders", "/card-readers"),
     ("CheckCredential", r#"/credentials/check {"token": "CODE"}"#),

@@ -24,6 +24,7 @@ mod roles;
 mod settings;
 mod setup;
 mod visits;
+mod work_items;
 mod workbench;
 
 use futures::StreamExt;

@@ -1,6 +1,7 @@
 //! Flows, their instances and work items.
 
 pub mod diagrams;
+pub mod duty;
 pub mod group_selection;
 pub mod instance_start;
 pub mod instance_trace;
@@ -16,6 +17,7 @@ pub use group_selection::GroupQuery;
 
 pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[
     diagrams::ENDPOINTS,
+    duty::ENDPOINTS,
     instance_start::ENDPOINTS,
     instance_trace::ENDPOINTS,
     instances::ENDPOINTS,

@@ -89,6 +89,7 @@ pub struct LinkedWorkItem {
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct LinkPerson {
+    /// Empty for somebody without an account.
     pub id: String,
     pub name: Option<String>,
 }

@@ -7,6 +7,7 @@ use crate::resources::pending_changes::PendingChangeRow;
 use crate::{Data, Page, Scope, Time, endpoints};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use spalla_shared::field::Field;
 use spalla_shared::freshness::Freshness;
 use spalla_shared::id::{Actor, GroupId, InstanceId, SiteId, WorkItemId};
 use spalla_shared::time::Timestamp;
@@ -14,7 +15,7 @@ use spalla_shared::verb::Verb;
 use utoipa::{IntoParams, ToSchema};
 
 endpoints! {
-    /// Work items that are not complete, oldest first. `totals`: open and claimed.
+    /// Work items that are not complete: those with a due time in its order, then the others, oldest first. `totals`: open and claimed.
     ListWorkItems {
         route: GET "/api/v1/work-items",
         query: WorkItemQuery,
@@ -46,9 +47,9 @@ endpoints! {
 #[derive(Clone, Debug, Default, Serialize, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 pub struct WorkItemQuery {
-    /// `user:…` or `role:…`.
+    /// `user:…`, `role:…` or `duty:…`, also if an escalation has added it.
     pub to: Option<String>,
-    /// Only those that are assigned to the caller or to one of their roles.
+    /// Only those that are assigned to the caller, to one of their roles, or to a team for which they are on duty.
     #[serde(default)]
     pub mine: bool,
     pub site: Option<String>,
@@ -78,7 +79,7 @@ pub struct WorkItemRow {
     /// Of its building: people type times in this zone.
     #[serde(default)]
     pub time_zone: String,
-    /// `user:…` or `role:…`.
+    /// `user:…`, `role:…`, `duty:…`, or `link:` for somebody without an account.
     pub to: String,
     /// The name of the person or role.
     pub to_name: String,
@@ -109,6 +110,49 @@ pub struct WorkItemRow {
     /// Of an approval whose `data` says what it is about.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub covers: Option<WorkItemCovers>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub due_at: Option<Time>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_overdue: bool,
+    /// The recipients that escalation has added.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub added: Vec<WorkItemRecipient>,
+    /// Ids of the people who cannot answer, because it needs a second person.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub not_by: Vec<String>,
+    /// Of a task that repeats, from 1.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub round: Option<u32>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub show: Vec<WorkItemField>,
+    /// The fields of `answers`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ask: Vec<WorkItemField>,
+    /// The lines that take an answer in `checks`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub checks: Vec<WorkItemCheck>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct WorkItemRecipient {
+    pub to: String,
+    pub to_name: String,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct WorkItemField {
+    pub field: Field,
+    /// What is shown, or what the control has at first.
+    pub value: Value,
+    /// The value for people, with its unit, in the time zone of the building.
+    pub text: String,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct WorkItemCheck {
+    pub text: String,
+    /// `not-ok` needs a photo.
+    pub needs_photo: bool,
 }
 
 /// The most that a policy allows with an approval. What is empty limits nothing.
@@ -155,9 +199,12 @@ pub struct WorkItemResponse {
 pub struct WorkItemCompletion {
     /// For an approval: one of its choices.
     pub choice: Option<String>,
-    /// For other work items: the values of the form.
+    /// The values of the form.
     #[schema(value_type = Option<Object>)]
     pub answers: Option<Value>,
+    /// For each line in `checks` of the work item: `ok`, `not-ok`, `not-applicable`, or `{answer, photo}`. Optional for a `checklist`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub checks: Option<Vec<Value>>,
     pub comment: Option<String>,
     /// Idempotency key: a request with a repeated key has no effect.
     pub key: Option<String>,

@@ -8,12 +8,15 @@ use spalla_api::ApiError;
 use spalla_consensus::GroupRef;
 use spalla_engine::State;
 use spalla_engine::core::permission::{self, Place, Sites};
+use spalla_engine::core::work_items;
 use spalla_engine::state::instance::Instance;
 use spalla_engine::state::pending_change::PendingChange;
 use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
 use spalla_history::{InstanceRow, VisibleInstances};
 use spalla_shared::id::{Actor, InstanceId, SiteId};
+use spalla_shared::recipient::role_of;
 use spalla_shared::resource::Person;
+use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 use std::sync::Arc;
 
@@ -29,6 +32,8 @@ pub struct Sight {
     flows: Sites,
     audit: Sites,
     approve: Sites,
+    /// The time of day, for rotas.
+    now: Timestamp,
 }
 
 /// An instance that the caller may see.
@@ -50,12 +55,14 @@ pub fn own_sites(app: &App, principal: &Principal) -> Sites {
 
 impl Sight {
     pub fn of(app: &App, principal: &Principal) -> Self {
+        let log_time = app.group.now();
         let mesh = app.group.state().read();
+        let now = mesh.time_of_day_at(log_time);
         let [view, start, flows, audit, approve] =
             [Verb::View, Verb::Start, Verb::Flows, Verb::Audit, Verb::Approve].map(|verb| principal.sites(&mesh, verb));
         let person = principal.person().and_then(|id| mesh.person(id)).cloned();
         let (is_remote, is_responder) = (principal.is_remote(), principal.is_responder());
-        Self { actor: principal.actor.clone(), person, is_remote, is_responder, view, start, flows, audit, approve }
+        Self { actor: principal.actor.clone(), person, is_remote, is_responder, view, start, flows, audit, approve, now }
     }
 
     pub fn views(&self, site: Option<&SiteId>) -> bool {
@@ -114,27 +121,42 @@ impl Sight {
     }
 
     /// Whether a work item for `to` that belongs to `site` is the caller's. `state` has the declared roles.
-    pub fn is_recipient(&self, state: &State, to: &str, site: Option<&SiteId>) -> bool {
+    fn is_recipient(&self, state: &State, to: &str, site: Option<&SiteId>) -> bool {
         self.person.as_ref().is_some_and(|person| permission::is_recipient(state, person, to, site))
     }
 
-    /// Whether the caller can complete the work item, which belongs to `site`.
-    pub fn may_answer(&self, state: &State, item: &WorkItem, site: Option<&SiteId>) -> bool {
-        let is_asked = if self.is_remote { self.remote_refusal(state, item).is_none() } else { self.is_recipient(state, &item.to, site) };
-        is_asked && self.approve.covers(&permission::place_of_answer(state, &item.to, site))
+    /// The recipient of the work item as which the caller would answer it. `site`: the building of the work item.
+    pub fn recipient_in<'a>(&self, state: &State, item: &'a WorkItem, site: Option<&SiteId>) -> Option<&'a Arc<str>> {
+        if self.is_remote {
+            return self.remote_refusal(state, item).is_none().then_some(&item.to);
+        }
+        work_items::recipient_for(state, item, self.person.as_ref()?, site)
     }
 
-    /// Whether the work item is among the caller's own.
+    /// Whether the caller can complete the work item.
+    pub fn may_answer(&self, state: &State, item: &WorkItem, site: Option<&SiteId>) -> bool {
+        self.recipient_in(state, item, site).is_some_and(|to| self.approve.covers(&permission::place_of_answer(state, to, site)))
+    }
+
+    /// Whether the work item is among the caller's own. That of a team is only while they are on duty.
     pub fn is_asked(&self, state: &State, item: &WorkItem, site: Option<&SiteId>) -> bool {
-        if self.is_remote { self.may_answer(state, item, site) } else { self.is_recipient(state, &item.to, site) }
+        if self.is_remote { self.may_answer(state, item, site) } else { self.is_on_list(state, item, site) }
+    }
+
+    /// As [`Self::is_asked`], for people only.
+    pub fn is_on_list(&self, state: &State, item: &WorkItem, site: Option<&SiteId>) -> bool {
+        self.person.as_ref().is_some_and(|person| work_items::is_on_list(state, item, person, site, self.now))
     }
 
     /// Why this operator of the control plane cannot complete the work item. The control plane chooses their name, so they stand for no person.
     pub fn remote_refusal(&self, state: &State, item: &WorkItem) -> Option<&'static str> {
         match &item.kind {
             _ if state.change_of(&item.id).is_some() => Some("decides about a change of rules"),
-            _ if !item.to.starts_with("role:") => Some("is for one person"),
-            _ if self.is_responder && item.to.split('@').next() == Some("role:operator") => Some("is for the operators of the mesh"),
+            _ if role_of(&item.to).is_none() => Some("is for one person"),
+            _ if self.is_responder && role_of(&item.to).and_then(|role| role.split('@').next()) == Some("operator") => {
+                Some("is for the operators of the mesh")
+            }
+            _ if !item.not_by.is_empty() => Some("needs a second person"),
             WorkItemKind::Approval { quorum: 2.., .. } => Some("needs the votes of several people"),
             WorkItemKind::Approval { .. } | WorkItemKind::Task { .. } => None,
         }
@@ -143,7 +165,8 @@ impl Sight {
     /// `state`: that of the group that has it.
     pub fn sees_work_item(&self, state: &State, item: &WorkItem) -> bool {
         let site = state.building_of_work_item(item);
-        self.views(site.as_ref()) || self.is_asked(state, item, site.as_ref())
+        let is_off_duty = || !self.is_remote && self.recipient_in(state, item, site.as_ref()).is_some();
+        self.views(site.as_ref()) || self.is_asked(state, item, site.as_ref()) || is_off_duty()
     }
 
     /// A change can be about any building, so it is for those who see all, and for those who have proposed it or are asked.

@@ -7,7 +7,7 @@ use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use coset::cwt::ClaimsSetBuilder;
 use ed25519_dalek::SigningKey;
 use spalla_engine::State;
-use spalla_engine::core::permission;
+use spalla_engine::core::{permission, work_items};
 use spalla_engine::people::lifecycle;
 use spalla_engine::state::work_item::WorkItem;
 use spalla_shared::id::{PersonId, SiteId, WorkItemId};
@@ -43,8 +43,9 @@ impl Question {
         let is_host = self.host.as_deref() == Some(person) && self.item.to.strip_prefix("user:") == Some(person);
         // A flow can name any address as the host, also that of the visitor.
         let is_host = is_host && mesh.find_person(person).is_some_and(|host| host.is_active());
-        let may_approve =
-            mesh.is_recipient(person, &self.item.to, self.site.as_ref()) && mesh.roles_allow(person, Verb::Approve, &self.place(mesh));
+        let site = self.site.as_ref();
+        let to = mesh.person(person).and_then(|person| work_items::recipient_for(mesh, &self.item, person, site));
+        let may_approve = to.is_some_and(|to| mesh.roles_allow(person, Verb::Approve, &permission::place_of_answer(mesh, to, site)));
         (is_host || may_approve) && !lifecycle::has_left(mesh, person) && mesh.change_of(&self.item.id).is_none()
     }
 }
@@ -53,10 +54,19 @@ impl Question {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WorkItemLink {
     pub work_item: WorkItemId,
+    /// Empty: somebody without an account. Their address is in the work item, and stays out of the link.
     pub person: PersonId,
 }
 
 impl WorkItemLink {
+    pub fn for_outsider(work_item: WorkItemId) -> Self {
+        Self { work_item, person: "".into() }
+    }
+
+    pub fn is_for_outsider(&self) -> bool {
+        self.person.is_empty()
+    }
+
     /// The path of the page that shows the work item. `None` if the claims cannot be encoded.
     pub fn path(&self, key: &SigningKey) -> Option<String> {
         Some(format!("/a/{}", self.token(key)?))
@@ -100,18 +110,8 @@ mod tests {
         }
         for (host, expected) in [("anna", true), ("Anna@example.com", true), ("tom@example.com", false), ("sender@outside.example", false)]
         {
-            let item = WorkItem {
-                id: "1".into(),
-                owner: Owner::Detached,
-                to: format!("user:{host}").into(),
-                kind: WorkItemKind::Approval { question: "Admit Vera?".into(), choices: vec!["approve".into()], quorum: 1 },
-                data: Default::default(),
-                created_at: Timestamp(0),
-                claimed_by: None,
-                votes: Vec::new(),
-                handed_links: Vec::new(),
-                handling: Default::default(),
-            };
+            let kind = WorkItemKind::Approval { question: "Admit Vera?".into(), choices: vec!["approve".into()], quorum: 1 };
+            let item = WorkItem::new("1".into(), Owner::Detached, format!("user:{host}").into(), kind, Default::default(), Timestamp(0));
             assert_eq!(Question { item, site: None, host: Some(host.into()) }.is_open_to(&mesh, host), expected, "{host}");
         }
     }

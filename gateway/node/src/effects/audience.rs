@@ -62,6 +62,17 @@ pub fn sites(mesh: &State, to: &str) -> Result<Option<BTreeSet<SiteId>>, Problem
 }
 
 impl Audience {
+    /// As [`Self::named`], and also for `duty:NAME`. `now`: the time of day.
+    pub fn at(state: &State, to: &str, sender: Option<&InstanceId>, now: Timestamp) -> Self {
+        if !to.starts_with(spalla_shared::recipient::DUTY) {
+            return Self::named(state, to, sender);
+        }
+        let site = sender.map_or_else(|| state.group_id().site(), |sender| state.building_of_instance(sender));
+        let people = spalla_engine::core::duty::reached(state, to, site.as_ref(), now).into_iter();
+        let recipient = |id: &str| Recipient { address: address_of(state, id).ok_or(NotReached::NoAddress), phone: None };
+        Self { recipients: people.map(|person| (person.id.clone(), recipient(&person.id))).collect(), buildings: BTreeMap::new() }
+    }
+
     /// `user:ID`, everybody with `role:NAME` at the building of `sender`, or an address or phone number itself. A life-safety flow reaches a
     /// role in all buildings.
     pub fn named(state: &State, to: &str, sender: Option<&InstanceId>) -> Self {

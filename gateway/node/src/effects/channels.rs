@@ -8,7 +8,7 @@ use spalla_api::phone;
 use spalla_broker::clock::wall_now;
 use spalla_engine::State;
 use spalla_shared::connector::Failure::{Means, Unreadable};
-use spalla_shared::connector::{CallContext, CompiledConnector, Connection, Idempotency, Meaning, SEND};
+use spalla_shared::connector::{CallContext, CompiledConnector, Connection, Idempotency, Meaning, Operation, SEND};
 use spalla_shared::field::{Field, FieldType, Locale};
 use spalla_shared::outside_text::unmark;
 use spalla_shared::problem::Problem;
@@ -23,6 +23,8 @@ use tokio::time::Instant;
 pub const PHONE: &str = "phone";
 /// Messages of one notification that are under way at the same time.
 pub const MESSAGES_AT_ONCE: usize = 8;
+/// The operation of a channel that makes a voice call.
+const CALL: &str = "call";
 /// The parameter of a connection that completes numbers without a country.
 const COUNTRY_CODE: &str = "country_code";
 /// Pauses before further attempts, if a service cannot be reached or asks to slow down.
@@ -41,6 +43,10 @@ struct Channel {
     connection: Arc<Connection>,
     connector: Arc<CompiledConnector>,
     reaches: Arc<str>,
+    /// `send`, or `call`.
+    operation: &'static str,
+    /// In which a call speaks.
+    language: Option<String>,
 }
 
 pub struct Sent {
@@ -70,7 +76,7 @@ impl<'a> Channels<'a> {
         let channel = |declared: &Arc<Connection>| {
             let reaches = state.connector(&declared.connector)?.reaches.clone()?;
             let (connection, connector) = connections.find(state, &declared.name, None).ok()?;
-            Some(Channel { connection, connector, reaches })
+            Some(Channel { connection, connector, reaches, operation: SEND, language: None })
         };
         Self { connections, all: state.all_connections().filter_map(channel).collect() }
     }
@@ -78,6 +84,16 @@ impl<'a> Channels<'a> {
     /// Only the connection with this name, or those that reach this key.
     pub fn named(mut self, name: &str) -> Self {
         self.all.retain(|channel| *channel.connection.name == *name || *channel.reaches == *name);
+        self
+    }
+
+    /// Only those that make voice calls. [`Self::send`] then rings the person, and speaks the text in `language`.
+    pub fn calling(mut self, language: &str) -> Self {
+        self.all.retain(|channel| channel.connector.connector.operations.get(CALL).is_some_and(Operation::can_reach_people));
+        for channel in &mut self.all {
+            channel.operation = CALL;
+            channel.language = Some(language.to_owned());
+        }
         self
     }
 
@@ -119,18 +135,19 @@ impl<'a> Channels<'a> {
                 }
                 (result, _) => {
                     let problem = "the last message was not accepted; send a test message, which shows the response";
-                    self.connections.note_result(&channel.connection, SEND, result.is_err().then(|| problem.to_owned()));
+                    self.connections.note_result(&channel.connection, channel.operation, result.is_err().then(|| problem.to_owned()));
                     return result;
                 }
             }
         }
     }
 
-    async fn attempt(&self, Channel { connection, connector, .. }: &Channel, call: &CallContext, until: Instant) -> Result<(), Failure> {
+    async fn attempt(&self, channel: &Channel, call: &CallContext, until: Instant) -> Result<(), Failure> {
+        let Channel { connection, connector, .. } = channel;
         if Instant::now() >= until {
             return Err(Reason::Unavailable.because("the time for the notification is over"));
         }
-        let operation = connector.operation(SEND).ok_or_else(|| Reason::Refused.because("the connector cannot send"))?;
+        let operation = connector.operation(channel.operation).ok_or_else(|| Reason::Refused.because("the connector cannot send"))?;
         operation.check_arguments(&call.with).map_err(|detail| Reason::Refused.because(detail))?;
         let mut request = connector.call_request(&operation.request, call).map_err(|detail| Reason::Refused.because(detail))?;
         if let Idempotency::Key(header) = operation.operation.idempotency() {
@@ -163,9 +180,11 @@ impl Channel {
             let number = phone_number(&to, parameters.get(COUNTRY_CODE).and_then(Value::as_str));
             to = number.ok_or_else(|| Reason::BadNumber.because("write the number with its country, as +49 151 12345678"))?;
         }
-        let len_max = connector.operations.get(SEND).and_then(|send| send.with.get("properties")?.get("text")?.get("maxLength")?.as_i64());
+        let argument = |name: &str| connector.operations.get(self.operation)?.with.get("properties")?.get(name);
+        let len_max = argument("text").and_then(|text| text.get("maxLength")?.as_i64());
         let text = shortened(text.trim(), len_max.and_then(|len| len.try_into().ok()).unwrap_or(usize::MAX));
-        let with = Value::object([("to", Value::from(to)), ("text", Value::from(text))]);
+        let language = argument("language").and(self.language.as_deref()).map(|language| ("language", Value::from(language)));
+        let with = Value::object([("to", Value::from(to)), ("text", Value::from(text))].into_iter().chain(language));
         Ok(CallContext { key: key.into(), issued_at: wall_now(), parameters, with, prepared: Value::Null })
     }
 }

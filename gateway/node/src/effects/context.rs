@@ -10,7 +10,7 @@ use crate::effects::mail_server::MailSettings;
 use crate::ingress::PresentedPasses;
 use crate::mesh::secrets::badge_key::BadgeKey;
 use parking_lot::Mutex;
-use spalla_api::letters::{Draft, Mail};
+use spalla_api::letters::{Draft, Mail, WorkLetter};
 use spalla_consensus::{GroupRef, Mesh, ProposeError, Receipt};
 use spalla_engine::{Command, Effect, Owner};
 use spalla_shared::id::{DeviceId, EffectId, GroupId, NodeId, SiteId};
@@ -50,6 +50,7 @@ pub struct ExecutorOptions {
     /// `None`: no short codes are issued.
     pub badge_key: Option<BadgeKey>,
     pub write_visit_mail: fn(&Draft) -> Mail,
+    pub write_work_mail: WorkLetter,
     /// How long to wait for the answer to an opening that an earlier boot of this gateway attempted, before its outcome is
     /// `unknown`.
     pub takeover_wait: Duration,

@@ -326,6 +326,9 @@ async fn execute_request(context: &ExecutorContext, effect: &Effect, request: &R
         }
         Request::Connection(request) => return Box::pin(connection_call::run(context, effect, request, until)).await,
         Request::Notify { to, template, data, via } => {
+            if let Some(about) = spalla_engine::core::work_messages::Message::of(effect) {
+                return Box::pin(super::work_messages::send(context, effect, to, about, until)).await;
+            }
             return Box::pin(notification::send(context, effect, to, template, data, via.as_deref(), until)).await;
         }
         Request::VisitMessage { visit, about, to } => Box::pin(visits::send(context, effect, visit, about, to.as_deref(), until)).await,

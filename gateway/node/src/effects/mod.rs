@@ -33,6 +33,7 @@ pub(crate) mod test_support;
 mod timers;
 mod visits;
 pub mod work_item_mail;
+mod work_messages;
 
 pub use connection::{Activity, ConnectionService, Connections, MeshGateways, PREFIX as CONNECTIONS_PREFIX, RemoteGateways};
 pub use context::{ExecutorContext, ExecutorDeps, ExecutorOptions};

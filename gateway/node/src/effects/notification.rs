@@ -72,21 +72,36 @@ pub async fn send(
     let notification = Notification { key: &effect.key, to, template, data, via, until };
     let sites = audience::sites(&context.mesh().state().read(), to);
     match sites {
-        Ok(None) => send_to_named(context, effect, notification).await,
+        Ok(None) => {
+            let log_time = context.group.now();
+            let audience = {
+                let state = context.group.state().read();
+                Audience::at(&state, to, effect.owner.instance(), state.time_of_day_at(log_time))
+            };
+            send_to_named(context, effect, &audience, notification).await
+        }
         Ok(Some(sites)) => Some(send_to_buildings(context, &sites, notification).await),
         Err(problem) => Some(failed(problem)),
     }
 }
 
-async fn send_to_named(context: &ExecutorContext, effect: &Effect, notification: Notification<'_>) -> Option<Outcome> {
+/// As [`send`], for a message about a work item. `to`: what is addressed, and whom that reaches.
+pub(super) async fn send_about_work(
+    context: &ExecutorContext,
+    effect: &Effect,
+    (to, audience): (&str, &Audience),
+    data: &Value,
+    via: Option<&str>,
+    until: Instant,
+) -> Option<Outcome> {
+    send_to_named(context, effect, audience, Notification { key: &effect.key, to, template: "work-item", data, via, until }).await
+}
+
+async fn send_to_named(context: &ExecutorContext, effect: &Effect, audience: &Audience, notification: Notification<'_>) -> Option<Outcome> {
     let Notification { to, template, data, until, .. } = notification;
-    let (messages, audience) = {
-        let state = context.group.state().read();
-        let messages = if notification.via.is_none() { chat_messages(&state, to, template, data) } else { Vec::new() };
-        (messages, Audience::named(&state, to, effect.owner.instance()))
-    };
+    let messages = if notification.via.is_none() { chat_messages(&context.group.state().read(), to, template, data) } else { Vec::new() };
     let mailer = context.mailer().filter(|_| audience.recipients.values().any(|recipient| recipient.address.is_ok()));
-    let phones = Phones::of(context, &audience, notification.via);
+    let phones = Phones::of(context, audience, notification.via);
     let is_direct = mailer.is_some() || !phones.contacts.is_empty();
     let has_other_way = is_direct || context.options.webhook.is_some();
     let chat_until = if has_other_way { until.min(Instant::now() + CHAT_TIME_MAX) } else { until };
@@ -117,7 +132,7 @@ async fn send_to_named(context: &ExecutorContext, effect: &Effect, notification:
         return Some(or_queued(post(context, notification).await));
     }
     let has_mail = mailer.is_some();
-    let delivery = deliver(mailer, &phones, &audience, notification).await;
+    let delivery = deliver(mailer, &phones, audience, notification).await;
     // The webhook stands in for e-mail, also for whom a channel has missed.
     let needs_post = !has_mail && !delivery.not_reached.is_empty() && context.options.webhook.is_some();
     let is_posted = needs_post && matches!(post(context, notification).await, Outcome::Done { .. });
@@ -188,6 +203,21 @@ async fn deliver(mailer: Option<Mailer>, phones: &Phones<'_>, audience: &Audienc
     delivery
 }
 
+/// Those of the audience whom one of the channels reaches.
+pub(super) fn contacts(mesh: &State, audience: &Audience, channels: &Channels) -> Vec<(PersonId, Contact)> {
+    if channels.is_empty() {
+        return Vec::new();
+    }
+    let contacts = audience.recipients.iter().filter_map(|(person, recipient)| {
+        let contact = match (&recipient.phone, mesh.person(person)) {
+            (Some(phone), _) => [(PHONE.into(), phone.as_str().into())].into(),
+            (None, known) => known.filter(|known| known.is_active())?.contact.clone(),
+        };
+        channels.reach(&contact).then(|| (person.clone(), contact))
+    });
+    contacts.collect()
+}
+
 /// The recipients whom a channel reaches.
 struct Phones<'a> {
     channels: Channels<'a>,
@@ -201,17 +231,7 @@ impl<'a> Phones<'a> {
         if let Some(via) = via {
             channels = channels.named(via);
         }
-        if channels.is_empty() {
-            return Self { channels, contacts: Vec::new() };
-        }
-        let contacts = audience.recipients.iter().filter_map(|(person, recipient)| {
-            let contact = match (&recipient.phone, mesh.person(person)) {
-                (Some(phone), _) => [(PHONE.into(), phone.as_str().into())].into(),
-                (None, known) => known.filter(|known| known.is_active())?.contact.clone(),
-            };
-            channels.reach(&contact).then(|| (person.clone(), contact))
-        });
-        Self { contacts: contacts.collect(), channels }
+        Self { contacts: contacts(&mesh, audience, &channels), channels }
     }
 
     async fn send(&self, is_meant: impl Fn(&str) -> bool, notification: Notification<'_>) -> Vec<(PersonId, Sent)> {

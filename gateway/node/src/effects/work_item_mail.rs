@@ -138,6 +138,7 @@ impl WorkItemMail {
             (permission::place_of_answer(&mesh, &item.to, site), mesh.change_of(&item.id).map(|(_, change)| &change.by));
         let asked = mesh.all_people().filter(|person| {
             permission::is_recipient(&mesh, person, &item.to, site)
+                && !item.excludes(&person.id)
                 && permission::decide(&mesh, &person.roles, Verb::Approve, &place).is_ok()
                 && proposer != Some(&Actor::user(&person.id))
         });
@@ -145,22 +146,21 @@ impl WorkItemMail {
         if addresses.is_empty() || addresses.len() > RECIPIENTS_MAX {
             return Vec::new();
         }
-        let (WorkItemKind::Approval { question: title, .. } | WorkItemKind::Task { title, .. }) = &item.kind;
-        let title = with_names(&mesh, unmark(title).as_deref().unwrap_or(title));
-        let speaks = site.cloned().or_else(|| mesh.site_names().into_iter().next());
-        let language = speaks.and_then(|site| Reception::all_at(&mesh, &site).first().map(|reception| reception.language().to_owned()));
+        let title = plain_title(&mesh, item);
+        let language = language_at(&mesh, site);
         let building = site.map(|site| building_view(&mesh, site, &self.organisation).title);
         let organisation = mesh.organisation_title().unwrap_or(&self.organisation).to_owned();
         let is_change = proposer.is_some();
         drop(mesh);
         let (subject, text, html) = (self.write)(&WorkDraft {
-            language: language.as_deref().unwrap_or("en"),
+            language: &language,
             organisation: &organisation,
             building: building.as_deref(),
             title: &title,
             is_change,
             problem: news.map(News::problem),
             is_over: matches!(news, Some(News::IsOver(_))),
+            is_overdue: false,
             late_minutes: crate::open_alarms::happened_at(item).map(|at| item.created_at.since(at).div_ceil(60_000)),
             link,
         });
@@ -190,10 +190,21 @@ impl Term {
         let due: Vec<&WorkItem> = state.open_work_items().filter(is_due).take(ITEMS_MAX).collect();
         self.handled.extend(due.iter().map(|item| item.id.clone()));
         due.into_iter()
-            .filter(|item| !is_mailed_by_flow(&state, item))
+            .filter(|item| !item.is_announced_by_effect() && !item.is_next_round() && !is_mailed_by_flow(&state, item))
             .map(|item| (item.clone(), state.building_of_work_item(item)))
             .collect()
     }
+}
+
+pub(super) fn plain_title(mesh: &State, item: &WorkItem) -> String {
+    with_names(mesh, unmark(item.title()).as_deref().unwrap_or(item.title()))
+}
+
+/// That of the building's messages to visitors.
+pub(crate) fn language_at(mesh: &State, site: Option<&SiteId>) -> String {
+    let speaks = site.cloned().or_else(|| mesh.site_names().into_iter().next());
+    let language = speaks.and_then(|site| Reception::all_at(mesh, &site).first().map(|reception| reception.language().to_owned()));
+    language.unwrap_or_else(|| "en".into())
 }
 
 /// Whether the flow decides by itself who gets a message about its questions.

@@ -218,6 +218,7 @@ async fn serve(
         webhook: config.notify.webhook.clone().map(|url| Webhook { url, secret_file: config.notify.secret_file.clone() }),
         mail: Some(mail.clone()),
         write_visit_mail: interface.letters.visit,
+        write_work_mail: interface.letters.work,
         badge_key: Some(badge_key.clone()),
         takeover_wait: ExecutorOptions::TAKEOVER_WAIT_DEFAULT,
     };

@@ -97,6 +97,10 @@ impl Editor {
         self.why.entry(field.into()).or_insert(message);
     }
 
+    pub fn has_refusals(&self) -> bool {
+        !self.why.is_empty()
+    }
+
     /// Saves the document, which gets its kind, name and title here, and returns to the page `list`. `None`: the form is shown again, with
     /// its errors or with what would change. A rule always shows that first; other kinds only if somebody's access or the
     /// unlocking of a door changes.
@@ -114,11 +118,23 @@ impl Editor {
         } else if self.name.is_none() && exists(client, kind, &name).await? {
             self.refuse("title", "access-why-title-taken");
         }
-        if !self.why.is_empty() {
+        if self.has_refusals() {
             return Ok(None);
         }
         (document["kind"], document["name"], document["title"]) = (json!(kind), json!(name), json!(title));
-        match self.preview_or_save(client, typed, kind == "access-rule", Yaml::of(&document).0).await {
+        let done = self.preview_or_save(client, typed, kind == "access-rule", Yaml::of(&document).0).await;
+        self.finish(client, done, (kind, name), list).await
+    }
+
+    /// Returns to the page `list` after the resource was saved, and otherwise keeps the refusal for the form.
+    pub async fn finish(
+        &mut self,
+        client: &Client,
+        done: Result<Option<&'static str>, ApiRefusal>,
+        (kind, name): (&str, String),
+        list: &str,
+    ) -> Result<Option<Response>, PageError> {
+        match done {
             Ok(done) => Ok(done.map(|done| Redirect::to(&format!("{list}?done={done}")).into_response())),
             Err(refusal) if refusal.status == 401 => Err(refusal.into()),
             Err(refusal) => {
@@ -160,7 +176,7 @@ impl Editor {
     }
 }
 
-async fn exists(client: &Client, kind: &str, name: &str) -> Result<bool, ApiRefusal> {
+pub async fn exists(client: &Client, kind: &str, name: &str) -> Result<bool, ApiRefusal> {
     match settings::document(client, kind, name).await {
         Err(refusal) if refusal.status == 404 => Ok(false),
         found => found.map(|_| true),

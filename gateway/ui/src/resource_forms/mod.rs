@@ -11,6 +11,7 @@ mod login;
 mod subject;
 
 pub use draft::Draft;
+pub use layout::roles;
 pub use subject::Subject;
 
 use crate::access::editor::Typed;

@@ -79,6 +79,7 @@ impl Reactions for Subjects {
 
     fn person_deleted(&self, context: &mut ApplyContext, person: &PersonId, by: &Actor) {
         members::remove_person(context, person, by);
+        crate::core::duty::remove_person(context, person, by);
     }
 
     fn pass_rule(&self, state: &State, now: Timestamp, credential: &CredentialId, door: &DeviceId, leaves: bool) -> Option<PassRule> {

@@ -16,7 +16,7 @@ pub enum WorkItemAction {
         choice: Arc<str>,
         comment: Option<Arc<str>>,
     },
-    /// Completes a checklist or form. `answers` holds the form's fields, checked against its schema, and the ticked checklist lines.
+    /// Completes a task. `answers` holds the values of its form.
     Complete {
         answers: Value,
         comment: Option<Arc<str>>,
@@ -44,6 +44,54 @@ pub enum WorkItemAction {
         is_handed: bool,
     },
     Alarm(AlarmAction),
+    /// An answer that the actions above cannot carry: with `checks`, or with both a choice and `answers`.
+    Answer(Answer),
+}
+
+/// What somebody has entered into the form of a work item.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Answer {
+    /// Of an approval.
+    pub choice: Option<Arc<str>>,
+    pub answers: Value,
+    /// For each line in turn: `ok`, `not-ok`, `not-applicable`, or `{answer, photo}`. Null: none is answered.
+    pub checks: Value,
+    pub comment: Option<Arc<str>>,
+    pub is_by_link: bool,
+}
+
+impl From<Answer> for WorkItemAction {
+    /// The oldest action that carries the answer, which a group also takes during an upgrade.
+    fn from(answer: Answer) -> Self {
+        let has_both = answer.choice.is_some() && !answer.answers.is_null();
+        if has_both || !answer.checks.is_null() {
+            return Self::Answer(answer);
+        }
+        let Answer { choice, answers, comment, is_by_link, .. } = answer;
+        match choice {
+            Some(choice) if is_by_link => Self::ChooseByLink { choice, comment },
+            Some(choice) => Self::Choose { choice, comment },
+            None if is_by_link => Self::CompleteByLink { answers, comment },
+            None => Self::Complete { answers, comment },
+        }
+    }
+}
+
+impl WorkItemAction {
+    /// `None`: the action does not answer a flow.
+    pub fn answer(&self) -> Option<Answer> {
+        let is_by_link = matches!(self, Self::ChooseByLink { .. } | Self::CompleteByLink { .. });
+        match self.clone() {
+            Self::Choose { choice, comment } | Self::ChooseByLink { choice, comment } => {
+                Some(Answer { choice: Some(choice), comment, is_by_link, ..Answer::default() })
+            }
+            Self::Complete { answers, comment } | Self::CompleteByLink { answers, comment } => {
+                Some(Answer { answers, comment, is_by_link, ..Answer::default() })
+            }
+            Self::Answer(answer) => Some(answer),
+            Self::Claim | Self::DecideChange { .. } | Self::RecordLinks { .. } | Self::Alarm(_) => None,
+        }
+    }
 }
 
 /// What a guard does with an alarm that stays open.

@@ -5,6 +5,7 @@
 
 use crate::State;
 use spalla_shared::id::{RoleName, SiteId};
+use spalla_shared::recipient::role_of;
 use spalla_shared::resource::{Person, Role};
 use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
@@ -85,10 +86,11 @@ pub fn holds_anywhere(state: &State, person: &Person, role: &str) -> bool {
     holds(state, person, role, None) || state.rules().has_roles_for_sites() && person.roles.iter().any(is_for_a_site)
 }
 
-/// Whether `to`, which is `user:ID` or `role:NAME`, means this person, for something of the building `site`. It means no one who has left.
+/// Whether `to` means this person, for something of the building `site`. It means no one who has left. `duty:NAME` means the whole role
+/// here: a rota decides who is disturbed, and never who may answer.
 pub fn is_recipient(state: &State, person: &Person, to: &str, site: Option<&SiteId>) -> bool {
     person.is_active()
-        && match to.strip_prefix("role:") {
+        && match role_of(to) {
             Some(role) => holds(state, person, role, site),
             None => to.strip_prefix("user:") == Some(&*person.id),
         }
@@ -96,7 +98,7 @@ pub fn is_recipient(state: &State, person: &Person, to: &str, site: Option<&Site
 
 /// Whether `to` means anybody, as in [`is_recipient`].
 pub fn has_recipient(state: &State, to: &str, site: Option<&SiteId>) -> bool {
-    match to.strip_prefix("role:") {
+    match role_of(to) {
         Some(role) => is_among(state, state.people.held_roles(), role, site),
         None => to.strip_prefix("user:").and_then(|id| state.people.get(id)).is_some_and(Person::is_active),
     }
@@ -104,7 +106,7 @@ pub fn has_recipient(state: &State, to: &str, site: Option<&SiteId>) -> bool {
 
 /// Where [`Verb::Approve`] is needed to answer a work item for `to` that belongs to `site`.
 pub fn place_of_answer(state: &State, to: &str, site: Option<&SiteId>) -> Place {
-    let named = to.strip_prefix("role:").and_then(|role| meaning(state, role).1).map(SiteId::new);
+    let named = role_of(to).and_then(|role| meaning(state, role).1).map(SiteId::new);
     named.or_else(|| site.cloned()).map_or(Place::Anywhere, Place::Site)
 }
 

@@ -77,7 +77,7 @@ impl DeclaredNames {
     fn check_role(&self, task: &Task) -> Option<Diagnostic> {
         let TaskKind::Call(Call::Function { function, with }) = &task.kind else { return None };
         let to = with.literal_field("to").filter(|_| matches!(&**function, "human.approval" | "human.task"))?;
-        let role = to.as_str()?.strip_prefix("role:")?;
+        let role = spalla_shared::recipient::role_of(to.as_str()?)?;
         if self.roles.contains(role) || self.roles.contains(permission::assignment(role).0) {
             return None;
         }

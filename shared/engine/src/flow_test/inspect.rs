@@ -7,6 +7,7 @@ use crate::state::effect::{Effect, Executor};
 use crate::state::pool::Lease;
 use crate::state::work_item::WorkItem;
 use spalla_shared::id::{NodeId, WorkItemId};
+use spalla_shared::recipient;
 use spalla_shared::resource::Person;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,11 +32,11 @@ pub fn executing_node(state: &State, effect: &Effect) -> Option<NodeId> {
 
 /// Whether the work item is for this person, active or not.
 pub fn is_assignee(state: &State, person: &Person, item: &WorkItem) -> bool {
-    match item.to.split_once(':') {
-        Some(("user", id)) => *person.id == *id,
-        Some(("role", role)) => permission::holds(state, person, role, state.building_of_work_item(item).as_ref()),
-        _ => false,
-    }
+    let means_person = |to: &Arc<str>| match recipient::role_of(to) {
+        Some(role) => permission::holds(state, person, role, state.building_of_work_item(item).as_ref()),
+        None => to.strip_prefix("user:") == Some(&*person.id),
+    };
+    !item.excludes(&person.id) && item.recipients().any(means_person)
 }
 
 /// Describes the resources that are still in use. Must be empty after all instances have ended.

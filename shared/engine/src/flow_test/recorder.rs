@@ -2,7 +2,7 @@
 //! that this run had, so it passes until the flow changes. Whether that end is right is for the author to judge.
 
 use super::World;
-use super::fault_injection::generate;
+use super::fault_injection::{answers, generate};
 use super::inspect::is_assignee;
 use super::scenario::{Scenario, ScenarioRun, calling_task, read, status};
 use crate::record::RecordBody;
@@ -127,6 +127,10 @@ impl Recorder<'_> {
 
     /// The step in which somebody completes the work item. `None`: no one does.
     fn answer(&mut self, item: &WorkItem) -> Option<Json> {
+        // Without time between them, rounds would never end.
+        if item.is_next_round() {
+            return None;
+        }
         let state = &self.run.world.state;
         let (name, reference) = calling_task(state, &item.owner)?;
         let choices = if let WorkItemKind::Approval { choices, .. } = &item.kind { choices.to_vec() } else { Vec::new() };
@@ -135,16 +139,22 @@ impl Recorder<'_> {
         self.points.push(Point { reference: reference.to_string(), name: name.to_string(), deviations });
         let deviation = self.deviations.get(&*reference).map_or("", String::as_str);
         let has_voted = |id: &str| item.votes.iter().any(|vote| vote.by == Actor::user(id));
-        let mut people = state.people.values().filter(|_| deviation != "silent");
-        let person = people.find(|person| person.is_active() && is_assignee(state, person, item) && !has_voted(&person.id))?;
-        let mut step = json!({ "who": &*person.id, "task": &*name });
+        if deviation == "silent" {
+            return None;
+        }
+        let person = state.people.values().find(|person| person.is_active() && is_assignee(state, person, item) && !has_voted(&person.id));
+        let who = item.outside_address().map(|_| &*item.to).or(person.map(|person| &*person.id))?;
+        let mut step = json!({ "who": who, "task": &*name });
+        let willing = answers::willing(item);
         match &item.kind {
-            WorkItemKind::Approval { .. } => {
-                step["choose"] = json!(deviation.strip_prefix("choose:").or(choices.first().map(|first| &**first)))
-            }
-            WorkItemKind::Task { form, .. } => {
-                step["complete"] = Some(Json::from(&generate::input(Some(form)))).filter(Json::is_object).unwrap_or_else(|| json!({}));
-            }
+            WorkItemKind::Approval { .. } => step["choose"] = json!(deviation.strip_prefix("choose:").or(willing.choice.as_deref())),
+            WorkItemKind::Task { .. } => step["complete"] = json!({}),
+        }
+        if willing.answers.as_object().is_some() {
+            step["complete"] = Json::from(&willing.answers);
+        }
+        if !willing.checks.is_null() {
+            step["checks"] = Json::from(&willing.checks);
         }
         Some(json!({ "person": step }))
     }

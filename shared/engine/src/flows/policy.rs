@@ -22,6 +22,7 @@ use history::{requester, root_of};
 use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{Actor, InstanceId};
 use spalla_shared::problem::Problem;
+use spalla_shared::recipient::role_of;
 use spalla_shared::resource::policy::{Policy, PolicyAction, PolicyMode};
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -98,8 +99,10 @@ pub(crate) fn needs_login(state: &State, item: &WorkItem, choice: &Arc<str>) -> 
         let flows = &policy.applies_to.flows;
         flows.is_empty() || flows.iter().any(|pattern| matches_pattern(pattern, &instance.flow.full_name()))
     });
+    let is_asked =
+        |approver: &Arc<str>| item.recipients().any(|to| to == approver || (role_of(to).is_some() && role_of(to) == role_of(approver)));
     of_flow
-        .any(|policy| policy.require.approval.as_ref().is_some_and(|asked| asked.by.contains(&item.to) && asked.choices.contains(choice)))
+        .any(|policy| policy.require.approval.as_ref().is_some_and(|asked| asked.by.iter().any(is_asked) && asked.choices.contains(choice)))
 }
 
 /// Checks the vote of `by` on an approval that `instance` waits for.

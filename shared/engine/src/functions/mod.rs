@@ -18,6 +18,7 @@ mod door_mode;
 mod entry;
 mod external;
 mod human;
+mod human_form;
 mod journey;
 mod resource;
 mod visit;

@@ -202,6 +202,9 @@ pub struct State {
     /// Declared roles, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub roles: BTreeMap<RoleName, Role>,
+    /// By the name of their role.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub rotas: BTreeMap<Arc<str>, Arc<spalla_shared::resource::Rota>>,
     /// Rules above all flows, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub policies: BTreeMap<Arc<str>, Arc<Policy>>,
@@ -463,6 +466,7 @@ impl State {
             organisation: None,
             secrets: Secrets::default(),
             roles: BTreeMap::new(),
+            rotas: BTreeMap::new(),
             policies: BTreeMap::new(),
             pending_changes: BTreeMap::new(),
             staged_deploys: BTreeMap::new(),

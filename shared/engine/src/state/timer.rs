@@ -4,7 +4,7 @@ use super::civil_clock::CivilClock;
 use super::watched_reading::WatchedCondition;
 use serde::{Deserialize, Serialize};
 use spalla_shared::flow::plan::FlowKey;
-use spalla_shared::id::{DeviceId, EffectId, GrantId, InstanceId};
+use spalla_shared::id::{DeviceId, EffectId, GrantId, InstanceId, WorkItemId};
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;
 
@@ -43,6 +43,10 @@ pub enum TimerKind {
     /// The end of the retention period of a visit.
     VisitRemoval {
         instance: InstanceId,
+    },
+    /// See [`Timing::next_at`](super::work_item::Timing::next_at).
+    WorkItemDue {
+        item: WorkItemId,
     },
     /// The end of a roll call that was not finished.
     RollCallExpiry,
@@ -87,8 +91,11 @@ pub enum TimerKind {
 impl Timer {
     /// The log time at which it fires. What ends a validity is due at a time of day; all other timers measure durations.
     pub fn due_in_log(&self, clock: CivilClock) -> Timestamp {
-        use TimerKind::{EntryDue, GrantExpiry, LastDayReview, VisitDue, VisitRemoval};
-        let is_date = matches!(self.kind, EntryDue { .. } | GrantExpiry { .. } | VisitDue { .. } | VisitRemoval { .. } | LastDayReview);
+        use TimerKind::{EntryDue, GrantExpiry, LastDayReview, VisitDue, VisitRemoval, WorkItemDue};
+        let is_date = matches!(
+            self.kind,
+            EntryDue { .. } | GrantExpiry { .. } | VisitDue { .. } | VisitRemoval { .. } | WorkItemDue { .. } | LastDayReview
+        );
         if is_date { clock.log_time(self.due) } else { self.due }
     }
 }

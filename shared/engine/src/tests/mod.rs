@@ -31,4 +31,5 @@ mod steps;
 mod sub_flows;
 mod traces;
 mod visits;
+mod work_items;
 mod years;

@@ -1,8 +1,9 @@
 //! What people do with approvals, and with manual tasks that have a checklist and a form: they claim them, vote on them and complete them.
 
-use super::alarm_handling;
+use super::form::{self, Filled};
+use super::{alarm_handling, rounds};
 use crate::Rejection;
-use crate::command::{Accepted, AlarmAction, Reply, WorkItemAction};
+use crate::command::{Accepted, AlarmAction, Answer, Reply, WorkItemAction};
 use crate::core::context::ApplyContext;
 use crate::core::dedupe;
 use crate::core::trace;
@@ -10,10 +11,10 @@ use crate::core::work_items::{check_comment, close, drop_lapsed_votes, is_assign
 use crate::emergencies::all_clear;
 use crate::flows::policy;
 use crate::state::approval::Via;
-use crate::state::work_item::{Vote, WorkItemKind};
+use crate::state::work_item::{Vote, WorkItem, WorkItemKind};
 use spalla_shared::audit::{AuditAction, WorkItemData};
-use spalla_shared::event::DATA_SIZE_MAX;
 use spalla_shared::id::{Actor, PersonId, WorkItemId};
+use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -45,26 +46,44 @@ fn act(context: &mut ApplyContext, id: &WorkItemId, action: &WorkItemAction, by:
     if context.state.change_of(id).is_some() && !matches!(action, WorkItemAction::Claim) {
         return Err(Rejection::new("invalid", "this work item is a change of rules, which the gateway must validate again with each vote"));
     }
+    if by.as_str().strip_prefix("user:").is_some_and(|person| item.excludes(person)) {
+        return Err(Rejection::new(
+            "forbidden",
+            format!("this work item needs a second person, so {by} cannot answer it; ask a colleague"),
+        ));
+    }
     if !matches!(action, WorkItemAction::RecordLinks { .. }) && !may_act(context.state, item, by) {
         return Err(Rejection::new("forbidden", format!("the work item is assigned to {}; {by} cannot act on it", item.to)));
     }
-    let via = match (action, by.as_str().strip_prefix("user:").and_then(|person| item.holder_of_link(person))) {
-        (WorkItemAction::ChooseByLink { .. } | WorkItemAction::CompleteByLink { .. }, None) => Via::Link,
-        (WorkItemAction::ChooseByLink { .. } | WorkItemAction::CompleteByLink { .. }, Some(_)) => Via::HandedLink,
-        _ => Via::Login,
-    };
-    let accepted = match (action, &item.kind) {
-        (WorkItemAction::Claim, _) => claim(context, id, by),
-        (WorkItemAction::Alarm(AlarmAction::Forward { person }), _) if !is_assigned(context.state, item, person) => {
+    let accepted = match action {
+        WorkItemAction::Claim => claim(context, id, by),
+        WorkItemAction::Alarm(AlarmAction::Forward { person }) if !is_assigned(context.state, item, person) => {
             Err(Rejection::new("invalid", "this person cannot acknowledge the alarm; forward it to somebody who has its role"))
         }
-        (WorkItemAction::Alarm(action), _) => alarm_handling::handle(context, id, action, by),
-        (WorkItemAction::RecordLinks { people, is_handed }, _) => record_links(context, id, people, *is_handed, by),
-        (
-            WorkItemAction::Choose { choice, comment } | WorkItemAction::ChooseByLink { choice, comment },
-            WorkItemKind::Approval { choices, quorum, .. },
-        ) => {
-            check_comment(comment.as_ref())?;
+        WorkItemAction::Alarm(action) => alarm_handling::handle(context, id, action, by),
+        WorkItemAction::RecordLinks { people, is_handed } => record_links(context, id, people, *is_handed, by),
+        _ => match (action.answer(), item.clone()) {
+            (Some(given), item) => answer(context, &item, &given, by),
+            (None, _) => Err(Rejection::new("invalid", "this work item is not a change of rules")),
+        },
+    }?;
+    dedupe::insert(context, key, None);
+    Ok(accepted)
+}
+
+fn is_vote(action: &WorkItemAction) -> bool {
+    action.answer().is_some_and(|answer| answer.choice.is_some())
+}
+
+fn answer(context: &mut ApplyContext, item: &WorkItem, answer: &Answer, by: &Actor) -> Reply {
+    let via = match by.as_str().strip_prefix("user:").and_then(|person| item.holder_of_link(person)) {
+        _ if !answer.is_by_link => Via::Login,
+        None => Via::Link,
+        Some(_) => Via::HandedLink,
+    };
+    match (&answer.choice, &item.kind) {
+        (Some(choice), WorkItemKind::Approval { choices, quorum, .. }) => {
+            check_comment(answer.comment.as_ref())?;
             if !choices.contains(choice) {
                 return Err(Rejection::new(
                     "invalid",
@@ -74,47 +93,25 @@ fn act(context: &mut ApplyContext, id: &WorkItemId, action: &WorkItemAction, by:
             if !via.is_login() && policy::needs_login(context.state, item, choice) {
                 return Err(Rejection::new("forbidden", "a link is not enough for this approval; log in and answer under “My work”"));
             }
-            let (quorum, instance) = (*quorum as usize, item.owner.instance().cloned());
-            if let Some(instance) = &instance {
+            let filled = form::fill(context.state.rules(), item, answer)?;
+            if let Some(instance) = item.owner.instance() {
                 policy::check_vote(context, instance, by, choice, via)?;
             }
-            choose(
-                context,
-                id,
-                Vote { by: by.clone(), choice: choice.clone(), comment: comment.clone(), at: context.time_of_day(), via },
-                quorum,
-            )
+            let vote = Vote { by: by.clone(), choice: choice.clone(), comment: answer.comment.clone(), at: context.time_of_day(), via };
+            choose(context, &item.id, vote, *quorum as usize, &filled)
         }
-        (
-            WorkItemAction::Complete { answers, comment } | WorkItemAction::CompleteByLink { answers, comment },
-            WorkItemKind::Task { form, .. },
-        ) => {
-            check_comment(comment.as_ref())?;
+        (None, WorkItemKind::Task { .. }) => {
+            check_comment(answer.comment.as_ref())?;
             if item.claimed_by.as_ref().is_some_and(|claimed| claimed != by) {
                 return Err(Rejection::new("conflict", "another person has claimed this work item"));
             }
-            if answers.size() > DATA_SIZE_MAX {
-                return Err(Rejection::new("invalid", format!("the answers are larger than {DATA_SIZE_MAX} bytes")));
-            }
-            let knows_formats = context.state.rules().checks_formats_of_fields();
-            let form = if knows_formats { form.clone() } else { spalla_shared::field::without_formats(form) };
-            check_form(&form, answers).map_err(|why| Rejection::new("invalid", why))?;
-            complete(context, id, (by, via), answers.clone(), comment.as_ref())
+            complete(context, &item.id, (by, via), &form::fill(context.state.rules(), item, answer)?, answer.comment.as_ref())
         }
-        (WorkItemAction::DecideChange { .. }, _) => Err(Rejection::new("invalid", "this work item is not a change of rules")),
-        (WorkItemAction::Choose { .. } | WorkItemAction::ChooseByLink { .. }, WorkItemKind::Task { .. }) => {
+        (Some(_), WorkItemKind::Task { .. }) => {
             Err(Rejection::new("invalid", "this work item is a manual task: complete it instead of choosing"))
         }
-        (WorkItemAction::Complete { .. } | WorkItemAction::CompleteByLink { .. }, WorkItemKind::Approval { .. }) => {
-            Err(Rejection::new("invalid", "this work item is an approval: choose one of its choices"))
-        }
-    }?;
-    dedupe::insert(context, key, None);
-    Ok(accepted)
-}
-
-fn is_vote(action: &WorkItemAction) -> bool {
-    matches!(action, WorkItemAction::Choose { .. } | WorkItemAction::ChooseByLink { .. })
+        (None, WorkItemKind::Approval { .. }) => Err(Rejection::new("invalid", "this work item is an approval: choose one of its choices")),
+    }
 }
 
 fn record_links(context: &mut ApplyContext, id: &WorkItemId, people: &[PersonId], is_handed: bool, by: &Actor) -> Reply {
@@ -147,7 +144,7 @@ fn claim(context: &mut ApplyContext, id: &WorkItemId, by: &Actor) -> Reply {
 }
 
 /// Each actor votes once. The first choice with `quorum` votes decides.
-fn choose(context: &mut ApplyContext, id: &WorkItemId, vote: Vote, quorum: usize) -> Reply {
+fn choose(context: &mut ApplyContext, id: &WorkItemId, vote: Vote, quorum: usize, filled: &Filled) -> Reply {
     let Some(item) = context.state.work_items.get_mut(id) else { return Ok(Accepted::Applied) };
     // Only an all-clear that needs fewer votes than at first is still open with enough of them. A repeated vote decides it.
     if &*vote.choice == all_clear::CHOICE && item.votes.iter().filter(|other| other.choice == vote.choice).count() >= quorum {
@@ -175,59 +172,58 @@ fn choose(context: &mut ApplyContext, id: &WorkItemId, vote: Vote, quorum: usize
     }
     policy::record_decision(context, &item, &vote.choice);
     close(context, id);
-    let decision = WorkItemData { choice: Some(vote.choice.clone()), via: vote.via.field().map(|(_, via)| via), ..WorkItemData::default() };
-    context.audit(vote.by.clone(), AuditAction::WorkItemCompleted, id.as_str(), decision.to_value());
+    let answers = (!item.form.ask.is_empty()).then(|| filled.answers.clone());
+    let decision = WorkItemData { choice: Some(vote.choice.clone()), answers: answers.clone(), ..WorkItemData::default() };
+    record_completion(context, &item, (&vote.by, vote.via), filled, decision);
     let mut output = vote.to_value();
-    if quorum > 1
-        && let Value::Object(fields) = &mut output
-    {
-        Arc::make_mut(fields).insert("votes".into(), Value::array(votes));
+    if let Value::Object(fields) = &mut output {
+        let votes = (quorum > 1).then(|| ("votes", Value::array(votes)));
+        for (key, value) in votes.into_iter().chain(answers.map(|answers| ("answers", answers))) {
+            Arc::make_mut(fields).insert(key.into(), value);
+        }
     }
     context.wake(owner, Ok(output));
     Ok(Accepted::Applied)
 }
 
-fn complete(context: &mut ApplyContext, id: &WorkItemId, (by, via): (&Actor, Via), answers: Value, comment: Option<&Arc<str>>) -> Reply {
+fn complete(context: &mut ApplyContext, id: &WorkItemId, (by, via): (&Actor, Via), filled: &Filled, comment: Option<&Arc<str>>) -> Reply {
     let Some(item) = close(context, id) else { return Ok(Accepted::Applied) };
     let comment = comment.cloned().map_or(Value::Null, Value::String);
-    let output = Value::object([
+    let mut output = vec![
         ("done", Value::Bool(true)),
-        ("answers", answers.clone()),
+        ("answers", filled.answers.clone()),
         ("by", Value::from(by.as_str())),
         ("at", Value::from(context.time_of_day().to_rfc3339())),
         ("comment", comment.clone()),
-    ]);
-    if let Some(instance) = item.owner.instance() {
-        crate::core::attachments::keep_for_instance(context, &output, instance);
-    }
-    let record =
-        WorkItemData { answers: Some(answers), comment: Some(comment), via: via.field().map(|(_, via)| via), ..WorkItemData::default() };
-    context.audit(by.clone(), AuditAction::WorkItemCompleted, id.as_str(), record.to_value());
+    ];
+    let record = WorkItemData { answers: Some(filled.answers.clone()), comment: Some(comment), ..WorkItemData::default() };
+    record_completion(context, &item, (by, via), filled, record);
     trace::record_answer(context, &item.owner, by, "done", via.field());
-    context.wake(item.owner, Ok(output));
+    let not_ok = filled.not_ok();
+    if !item.form.checks.is_empty() {
+        output.extend(filled.verdict());
+    } else if !not_ok.is_empty() {
+        // A flow with a `checklist` takes a completed task to mean that all is well.
+        let detail = format!("not ok: {}; put that right and retry the task, or cancel the instance", not_ok.join(", "));
+        context.wake(item.owner, Err(Problem::spalla("not-ok", 409, detail)));
+        return Ok(Accepted::Applied);
+    }
+    rounds::continue_after(context, item, output, not_ok.is_empty());
     Ok(Accepted::Applied)
 }
 
-/// Checks the answers. A form is a JSON Schema, or a short form of one: field names with their types, `{verified: boolean}`, all required.
-fn check_form(form: &Value, answers: &Value) -> Result<(), String> {
-    let Some(fields) = form.as_object() else { return Ok(()) };
-    let is_short_form =
-        fields.values().all(|kind| matches!(kind.as_str(), Some("boolean" | "string" | "number" | "integer" | "object" | "array")));
-    // `{type: object}` alone is a schema, not a field named `type`.
-    if !is_short_form || form.get("type").and_then(Value::as_str) == Some("object") && fields.len() == 1 {
-        return spalla_shared::schema::validate(form, answers)
-            .map_err(|violations| violations.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "));
+/// Every form that counts ends here, after its work item was closed and before its flow goes on.
+fn record_completion(context: &mut ApplyContext, item: &WorkItem, (by, via): (&Actor, Via), filled: &Filled, record: WorkItemData) {
+    let WorkItemData { checks, labels, due, .. } =
+        if context.state.rules().has_work_forms() { filled.evidence(item) } else { WorkItemData::default() };
+    let record = WorkItemData { checks, labels, due, via: via.field().map(|(_, via)| via), ..record };
+    let record = record.to_value();
+    if let Some(instance) = item.owner.instance() {
+        // With `by`, so that the erasure of that person removes their signature.
+        let entered = Value::array(vec![Value::from(by.as_str()), record.clone()]);
+        crate::core::attachments::keep_for_instance(context, &entered, instance);
     }
-    for (name, kind) in fields {
-        let kind = kind.as_str().unwrap_or_default();
-        match answers.get(name) {
-            None => return Err(format!("the answer `{name}` ({kind}) is missing")),
-            Some(Value::Int(_)) if kind == "integer" => {}
-            Some(answer) if answer.type_name() == kind => {}
-            Some(answer) => return Err(format!("the answer `{name}` must be {kind}, not {}", answer.type_name())),
-        }
-    }
-    Ok(())
+    context.audit(by.clone(), AuditAction::WorkItemCompleted, item.id.as_str(), record);
 }
 
 #[cfg(test)]

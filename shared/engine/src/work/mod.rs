@@ -2,4 +2,7 @@
 
 pub mod alarm_handling;
 pub mod answers;
+pub(crate) mod escalation;
+pub mod form;
 mod queries;
+mod rounds;

@@ -5,8 +5,18 @@ use crate::state::State;
 use crate::state::work_item::WorkItem;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{InstanceId, WorkItemId};
+use spalla_shared::resource::Rota;
 
 impl State {
+    pub fn all_rotas(&self) -> impl Iterator<Item = &Rota> {
+        self.rotas.values().map(AsRef::as_ref)
+    }
+
+    /// Whether the lines of a `checklist` take answers. They do not while a gateway of an earlier release is in the group.
+    pub fn takes_answered_checks(&self) -> bool {
+        self.rules().has_work_forms()
+    }
+
     pub fn open_work_item(&self, id: &WorkItemId) -> Option<&WorkItem> {
         self.work_items.get(id)
     }

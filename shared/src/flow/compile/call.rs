@@ -6,6 +6,8 @@ use super::super::diagnostic::Diagnostic;
 use super::super::plan::{Call, TaskKind};
 use super::Compiler;
 use super::template::{expression_part, has_expression};
+use crate::field;
+use crate::form_field::FormField;
 use crate::json_pointer::join;
 use crate::schema;
 use crate::semantics;
@@ -119,6 +121,26 @@ impl Compiler {
         self.check_literal(&function.with_schema, with, pointer, &function.name);
         if let Some(form) = with.get("form").filter(|form| function.name == "human.task" && !has_expression(form) && !is_short_form(form)) {
             self.check_json_schema(form, &join(pointer, "form"));
+        }
+        if function.name.starts_with("human.") {
+            ["show", "ask"].into_iter().for_each(|key| self.check_form_fields(with.get(key), &join(pointer, key)));
+        }
+    }
+
+    /// A field whose declaration has an expression is checked when the flow runs.
+    fn check_form_fields(&mut self, list: Option<&Value>, pointer: &str) {
+        for (index, written) in list.and_then(Value::as_array).unwrap_or_default().iter().enumerate() {
+            let Some(keys) = written.as_object() else { continue };
+            if keys.iter().any(|(key, value)| **key != *"value" && has_expression(value)) {
+                continue;
+            }
+            let mistakes = match FormField::read(written) {
+                Ok(read) => field::check(&[read.field]).into_iter().map(|(_, mistake)| mistake).collect(),
+                Err(mistake) => vec![mistake],
+            };
+            for mistake in mistakes {
+                self.diagnostics.push(Diagnostic::error("bad-argument", join(pointer, index), mistake));
+            }
         }
     }
 

@@ -2,6 +2,7 @@
 
 mod buttons;
 pub mod diagrams;
+mod duty;
 pub mod instance_start;
 pub mod instance_trace;
 pub mod instances;
@@ -20,6 +21,7 @@ use super::Routes;
 
 pub fn routes() -> Routes {
     diagrams::routes()
+        .merge(duty::routes())
         .merge(instance_start::routes())
         .merge(instance_trace::routes())
         .merge(instances::routes())

@@ -137,7 +137,7 @@ fn running(app: &App, sight: &Sight, id: &InstanceId) -> Option<Running> {
                 InstanceStatus::Suspended => "suspended",
                 _ => "running",
             },
-            asked: items.iter().map(|item| item.to.to_string()).collect(),
+            asked: items.iter().flat_map(|item| item.recipients()).map(ToString::to_string).collect(),
             own_item: items.iter().find(|item| sight.may_answer(&state, item, site.as_ref())).map(|item| item.id.clone()),
             is_request: state.flow(&instance.flow).is_some_and(|flow| input_kinds::is_declared(&flow.document)),
             site,

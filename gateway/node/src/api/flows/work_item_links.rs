@@ -25,9 +25,13 @@ use spalla_engine::Command;
 use spalla_engine::command::WorkItemAction;
 use spalla_engine::core::permission::{self, Place};
 use spalla_engine::people::{identity, lifecycle};
+use spalla_engine::state::effect::Owner;
+use spalla_engine::state::work_item::WorkItem;
 use spalla_shared::audit::{AuditAction, WorkItemData};
 use spalla_shared::id::{Actor, SiteId, WorkItemId};
+use spalla_shared::recipient;
 use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
 
 pub fn routes() -> Routes {
@@ -86,6 +90,9 @@ fn check_creation(app: &App, principal: &Principal, question: &Question, person:
 
 async fn show(app: App, ShowWorkItemLink { token }: ShowWorkItemLink) -> Result<Read<LinkedWorkItem>, ApiError> {
     let (link, open) = verify(&app, &token)?;
+    if link.is_for_outsider() {
+        return Ok(app.read(show_to_outsider(&app, &link, open).await?));
+    }
     let name_of = |person: &str| {
         let state = app.group.state().read();
         state.known_name(person).map(str::to_owned)
@@ -154,6 +161,34 @@ async fn show(app: App, ShowWorkItemLink { token }: ShowWorkItemLink) -> Result<
     Ok(app.read(data))
 }
 
+/// Only the form, and afterwards whether it was answered: no names of our people, and none of the flow's data.
+async fn show_to_outsider(app: &App, link: &WorkItemLink, open: Option<(GroupRef, Question)>) -> Result<LinkedWorkItem, ApiError> {
+    let work_item = open.map(|(group, Question { item, site, .. })| {
+        let item = WorkItem { data: Value::Null, added: Vec::new(), not_by: Vec::new(), claimed_by: None, owner: Owner::Detached, ..item };
+        work_items::row(&app.group.state().read(), group.id(), site, item)
+    });
+    let state = match &work_item {
+        Some(_) => "open",
+        None => match last_record(app, &link.work_item).await? {
+            Some(record) if record.known_action() == Some(AuditAction::WorkItemCompleted) => "answered",
+            Some(_) => "withdrawn",
+            None => return require_known(app, link).await.and(Err(invalid_link())),
+        },
+    };
+    Ok(LinkedWorkItem {
+        person: LinkPerson { id: String::new(), name: None },
+        state: state.into(),
+        time_zone: work_item.as_ref().map_or_else(|| "UTC".into(), |item| item.time_zone.clone()),
+        work_item,
+        visit: None,
+        watch_list: Vec::new(),
+        locked_since: None,
+        is_evacuated: false,
+        is_locked_down: false,
+        answer: None,
+    })
+}
+
 async fn answer(app: App, AnswerWorkItemLink { token, body }: AnswerWorkItemLink) -> Result<Data<WorkItemAnswered>, ApiError> {
     let (link, open) = verify(&app, &token)?;
     let too_late = || ApiError::new(ErrorCode::Conflict, "this was answered or withdrawn in the meantime; nothing was changed");
@@ -161,10 +196,16 @@ async fn answer(app: App, AnswerWorkItemLink { token, body }: AnswerWorkItemLink
         require_known(&app, &link).await?;
     }
     // `apply` recognises a repeated answer, but it would also accept one to a work item that this replica does not have yet.
-    if open.is_none() && !may_repeat(&app, &link).await? {
-        return Err(too_late());
-    }
-    let answered = work_items::answer(&app, link.work_item, (Actor::user(&link.person), true), body).await;
+    let by = match open {
+        Some((_, question)) if link.is_for_outsider() => Actor::new(&*question.item.to),
+        None if link.is_for_outsider() => {
+            let record = last_record(&app, &link.work_item).await?;
+            record.map(|record| record.actor).filter(|actor| actor.as_str().starts_with(recipient::LINK)).ok_or_else(too_late)?
+        }
+        None if !may_repeat(&app, &link).await? => return Err(too_late()),
+        _ => Actor::user(&link.person),
+    };
+    let answered = work_items::answer(&app, link.work_item, (by, true), body).await;
     answered.map_err(|error| match error.status {
         // The link is valid, so the work item existed.
         StatusCode::NOT_FOUND => too_late(),
@@ -194,6 +235,7 @@ fn verify(app: &App, token: &str) -> Result<(WorkItemLink, Option<(GroupRef, Que
     let open = find(app, &link.work_item);
     let mesh = app.group.state().read();
     let works = match &open {
+        Some((_, question)) if link.is_for_outsider() => question.item.outside_address().is_some(),
         Some((_, question)) => {
             question.is_open_to(&mesh, &link.person)
                 && question.item.holder_of_link(&link.person).is_none_or(|program| identity::has_standing(&mesh, program))

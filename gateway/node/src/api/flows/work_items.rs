@@ -7,23 +7,29 @@ use crate::api::group_selection::ask_elsewhere;
 use crate::api::pagination::{self, TimeKey};
 use crate::api::resources::{change_effect, pending_changes};
 use crate::api::sight::{Sight, own_sites};
-use crate::api::{App, Routes, propose_to};
+use crate::api::{App, Routes, field_values, propose_to};
 use crate::auth::Principal;
 use crate::declare::change_control;
 use spalla_api::flows::GroupQuery;
 use spalla_api::flows::work_items::{
-    CompleteWorkItem, ListWorkItems, ShowWorkItem, WorkItemAnswered, WorkItemCompletion, WorkItemCovers, WorkItemResponse, WorkItemRow,
-    WorkItemVote,
+    CompleteWorkItem, ListWorkItems, ShowWorkItem, WorkItemAnswered, WorkItemCheck, WorkItemCompletion, WorkItemCovers, WorkItemField,
+    WorkItemRecipient, WorkItemResponse, WorkItemRow, WorkItemVote,
 };
 use spalla_api::{ApiError, Data, ErrorCode, Page};
-use spalla_engine::command::WorkItemAction;
+use spalla_consensus::GroupRef;
+use spalla_engine::command::{Answer, WorkItemAction};
 use spalla_engine::core::local_time;
 use spalla_engine::core::permission::{self, Place};
 use spalla_engine::state::approval::Covers;
 use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
+use spalla_engine::work::form;
 use spalla_engine::{Accepted, Command, State};
 use spalla_history::AuditFilter;
+use spalla_shared::field::{Field, FieldType, Locale};
+use spalla_shared::form_field::FormField;
 use spalla_shared::id::{Actor, DeviceId, GroupId, SiteId, WorkItemId};
+use spalla_shared::recipient;
+use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeMap;
@@ -56,10 +62,10 @@ async fn list(app: App, principal: Principal, ListWorkItems { query }: ListWorkI
             |item: &&WorkItem| flows.as_ref().is_none_or(|flows| state.flow_of_work_item(item).is_some_and(|flow| flows.contains(flow)));
         let matching = state
             .open_work_items()
-            .filter(|item| query.to.as_deref().is_none_or(|to| &*item.to == to))
+            .filter(|item| query.to.as_deref().is_none_or(|to| item.recipients().any(|own| **own == *to)))
             .filter(|item| query.instance.as_deref().is_none_or(|id| item.owner.instance().is_some_and(|own| own.as_str() == id)))
             .filter(is_of_flow)
-            .filter(|item| search.as_ref().is_none_or(|search| title(item).to_lowercase().contains(search)));
+            .filter(|item| search.as_ref().is_none_or(|search| item.title().to_lowercase().contains(search)));
         for item in matching {
             let site = state.building_of_work_item(item);
             let is_listed = !query.mine && sight.views(site.as_ref()) || sight.is_asked(&state, item, site.as_ref());
@@ -68,7 +74,7 @@ async fn list(app: App, principal: Principal, ListWorkItems { query }: ListWorkI
             }
             *totals.entry(state_of(item)).or_default() += 1;
             if is_claimed.is_none_or(|claimed| claimed == item.claimed_by.is_some()) {
-                items.push((TimeKey { at: item.created_at, id: item.id.to_string() }, (group.id().clone(), site, item.clone())));
+                items.push((position(item), (group.id().clone(), site, item.clone())));
             }
         }
     }
@@ -106,10 +112,10 @@ async fn show(app: App, principal: Principal, ShowWorkItem { id }: ShowWorkItem)
     Ok(WorkItemResponse { data, visit, watch_list, change, may_answer, freshness: app.group.state_freshness() })
 }
 
-fn title(item: &WorkItem) -> &Arc<str> {
-    match &item.kind {
-        WorkItemKind::Approval { question: title, .. } | WorkItemKind::Task { title, .. } => title,
-    }
+/// What has a due time comes before everything else.
+fn position(item: &WorkItem) -> TimeKey {
+    let at = item.due().map_or(item.created_at, |due| Timestamp(due.millis().saturating_add(i64::MIN / 2)));
+    TimeKey { at, id: item.id.to_string() }
 }
 
 fn state_of(item: &WorkItem) -> &'static str {
@@ -131,20 +137,30 @@ pub(crate) fn row(mesh: &State, group: &GroupId, site: Option<SiteId>, item: Wor
         at: vote.at,
         by_link: (!vote.via.is_login()).then_some(true),
     });
+    let locale = Locale::in_zone(&zone.rules);
+    let field = |FormField { field, value }: &FormField| {
+        let text = match (field.kind, value.as_str()) {
+            (FieldType::Person, Some(id)) => mesh.person_name(id),
+            (FieldType::Device, Some(id)) => mesh.place_title(id),
+            _ => field.text(value, &locale),
+        };
+        WorkItemField { field: field.clone(), value: value.into(), text }
+    };
+    let checks = item.checks().into_iter().filter(|_| mesh.takes_answered_checks() || !item.form.checks.is_empty());
     WorkItemRow {
         time_zone: zone.name.to_string(),
         id: item.id.clone(),
         group: group.clone(),
         site,
-        to: item.to.to_string(),
+        to: if item.outside_address().is_some() { recipient::LINK.into() } else { item.to.to_string() },
         to_name: recipient_name(mesh, &item.to),
         state: state_of(&item).into(),
         claimed_by: item.claimed_by.as_ref().map(ToString::to_string),
         created_at: item.created_at.into(),
         instance: item.owner.instance().cloned(),
         kind: kind.into(),
-        title: title(&item).to_string(),
-        plain_title: crate::plain_text::with_names(mesh, title(&item)),
+        title: item.title().to_string(),
+        plain_title: crate::plain_text::with_names(mesh, item.title()),
         choices,
         quorum,
         checklist,
@@ -152,6 +168,14 @@ pub(crate) fn row(mesh: &State, group: &GroupId, site: Option<SiteId>, item: Wor
         covers: covers(mesh, &item),
         data: data(mesh, &item),
         votes: votes.collect(),
+        due_at: item.due().map(Into::into),
+        is_overdue: item.is_overdue(),
+        added: item.added.iter().map(|to| WorkItemRecipient { to: to.to_string(), to_name: recipient_name(mesh, to) }).collect(),
+        not_by: item.not_by.iter().map(ToString::to_string).collect(),
+        round: item.rounds().map(|rounds| rounds.done.saturating_add(1)),
+        show: item.form.show.iter().map(field).collect(),
+        ask: item.form.ask.iter().map(field).collect(),
+        checks: checks.map(|check| WorkItemCheck { text: check.text.to_string(), needs_photo: check.needs_photo }).collect(),
     }
 }
 
@@ -197,9 +221,12 @@ async fn complete(
 
 /// Whose work item it is, `apply` decides. It also recognises a repeated answer to one that is no longer open.
 fn require_approve(app: &App, principal: &Principal, id: &WorkItemId) -> Result<(), ApiError> {
+    let sight = Sight::of(app, principal);
     let found = app.local_groups().into_iter().find_map(|group| {
         let state = group.state().read();
-        state.open_work_item(id).map(|item| (item.to.clone(), state.building_of_work_item(item)))
+        let item = state.open_work_item(id)?;
+        let site = state.building_of_work_item(item);
+        Some((sight.recipient_in(&state, item, site.as_ref()).unwrap_or(&item.to).clone(), site))
     });
     let mesh = app.group.state().read();
     let unknown = if principal.person().is_some() { Place::Anywhere } else { Place::Everywhere };
@@ -229,26 +256,44 @@ pub(crate) async fn answer(
     // Another choice is another answer, not a repetition.
     let key = repeated_vote.unwrap_or_else(|| format!("{id}/{by}/{}", client_key.or(completion.choice.as_deref()).unwrap_or_default()));
     let group = app.find_group(&GroupQuery::default(), |state| state.is_work_item_open(&id) || state.has_answer_with_key(&key))?;
-    let answers = completion.answers.as_ref().map(|typed| parse_form(app, &group, &id, Value::from(typed))).transpose()?;
-    let action = match (completion.choice, answers) {
-        (Some(choice), None) if by_link => WorkItemAction::ChooseByLink { choice: choice.into(), comment },
-        (None, answers) if by_link => WorkItemAction::CompleteByLink { answers: answers.unwrap_or_else(Value::empty_object), comment },
-        (Some(choice), None) => WorkItemAction::Choose { choice: choice.into(), comment },
-        (None, answers) => WorkItemAction::Complete { answers: answers.unwrap_or_else(Value::empty_object), comment },
-        (Some(_), Some(_)) => return Err(ApiError::invalid("use either `choice` (for an approval) or `answers` (for a form), not both")),
-    };
+    let choice: Option<Arc<str>> = completion.choice.map(Arc::from);
+    let typed = completion.answers.as_ref().map(Value::from);
+    let answers = parse_answers(app, &group, &id, choice.as_deref(), typed)?;
+    let checks = completion.checks.map_or(Value::Null, |checks| Value::array(checks.iter().map(Value::from).collect()));
+    check_photos(app, &checks)?;
+    let action = WorkItemAction::from(Answer { choice, answers, checks, comment, is_by_link: by_link });
     let (receipt, accepted) = propose_to(&group, Command::WorkItem { id, action, by, key: key.into() }).await?;
     Ok(Data { data: WorkItemAnswered { index: receipt.index, duplicate: accepted == Accepted::Duplicate, changed: None } })
 }
 
-/// The answers to the form of an open task, in the stored forms of its fields.
-fn parse_form(app: &App, group: &spalla_consensus::GroupRef, id: &WorkItemId, typed: Value) -> Result<Value, ApiError> {
-    let (form, site) = {
+/// Reads the values of a form as people write them in the building. `apply` knows no spellings that differ between places.
+fn parse_answers(app: &App, group: &GroupRef, id: &WorkItemId, choice: Option<&str>, typed: Option<Value>) -> Result<Value, ApiError> {
+    let open = {
         let state = group.state().read();
-        let Some(item @ WorkItem { kind: WorkItemKind::Task { form, .. }, .. }) = state.open_work_item(id) else { return Ok(typed) };
-        (form.clone(), state.building_of_work_item(item))
+        state.open_work_item(id).map(|item| (item.clone(), state.building_of_work_item(item)))
     };
-    crate::api::field_values::parse_by_schema(app, site.as_ref(), &form, &typed)
+    match (open, typed) {
+        (Some((item, site)), typed) if !item.form.ask.is_empty() => {
+            field_values::parse(app, site.as_ref(), &form::asked_fields(&item, choice), &typed.unwrap_or_default(), None)
+        }
+        (Some(_), Some(_)) if choice.is_some() => {
+            Err(ApiError::invalid("use either `choice` (for an approval) or `answers` (for a form), not both"))
+        }
+        (Some((WorkItem { kind: WorkItemKind::Task { form, .. }, .. }, site)), Some(typed)) => {
+            field_values::parse_by_schema(app, site.as_ref(), &form, &typed)
+        }
+        (_, None) if choice.is_some() => Ok(Value::Null),
+        (_, typed) => Ok(typed.unwrap_or_else(Value::empty_object)),
+    }
+}
+
+/// Refuses a photo that was not uploaded. `apply` checks everything else.
+fn check_photos(app: &App, checks: &Value) -> Result<(), ApiError> {
+    let field = [Field::new("photo", FieldType::Photo)];
+    for photo in checks.as_array().unwrap_or_default().iter().filter_map(|line| line.get("photo")).filter(|photo| !photo.is_null()) {
+        field_values::parse(app, None, &field, &Value::object([("photo", photo.clone())]), None)?;
+    }
+    Ok(())
 }
 
 /// For a work item that is not open here: fails if it may be open in a building without a replica at this gateway.

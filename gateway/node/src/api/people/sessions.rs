@@ -155,7 +155,7 @@ fn sites(state: &spalla_engine::State, local: &BTreeSet<SiteId>, own: &Sites) ->
 fn open_work_items(app: &App, sight: &Sight) -> usize {
     let count = |group: &GroupRef| {
         let state = group.state().read();
-        let is_own = |item: &&WorkItem| sight.is_recipient(&state, &item.to, state.building_of_work_item(item).as_ref());
+        let is_own = |item: &&WorkItem| sight.is_on_list(&state, item, state.building_of_work_item(item).as_ref());
         state.open_work_items().filter(is_own).count()
     };
     app.local_groups().iter().map(count).sum()

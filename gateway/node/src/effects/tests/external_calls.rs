@@ -445,18 +445,9 @@ async fn a_message_contains_the_link_to_the_work_item_of_its_own_flow() {
     let group = LocalGroup::new(1, &[]);
     let _gateway = Gateway::start_with(&group, 1, SecretFolder::default(), Some(webhook(address, None)));
     let owner = |instance: &str| Owner::Token { instance: instance.into(), token: 0, generation: 1 };
-    let item = |id: &str, instance: &str, to: &str| WorkItem {
-        id: id.into(),
-        owner: owner(instance),
-        to: to.into(),
-        kind: WorkItemKind::Approval { question: "Admit Vera?".into(), choices: vec!["approve".into()], quorum: 1 },
-        data: Value::Null,
-        created_at: Timestamp(0),
-        claimed_by: None,
-        votes: Vec::new(),
-        handed_links: Vec::new(),
-        handling: Default::default(),
-    };
+    let kind = WorkItemKind::Approval { question: "Admit Vera?".into(), choices: vec!["approve".into()], quorum: 1 };
+    let item =
+        |id: &str, instance: &str, to: &str| WorkItem::new(id.into(), owner(instance), to.into(), kind.clone(), Value::Null, Timestamp(0));
     let items = [item("1", "visit", "user:anna"), item("2", "visit", "user:ben"), item("3", "other", "user:ben")];
     group.change(|state| state.work_items.extend(items.map(|item| (item.id.clone(), item))));
     let anna = spalla_shared::resource::Person { id: "anna".into(), roles: vec!["host".into()], ..Default::default() };

@@ -160,6 +160,7 @@ pub fn dispatcher(
         public_url: "https://hq.example.com".into(),
         webhook,
         mail: None,
+        write_work_mail: |_| unreachable!("these tests have no due work items"),
         write_visit_mail: |_| unreachable!("these tests have no visits"),
         badge_key: None,
         takeover_wait: Duration::from_millis(200),

@@ -31,6 +31,7 @@ mod printer;
 mod profile;
 mod register;
 mod role;
+mod rota;
 mod schedule;
 mod settings;
 mod site;
@@ -71,6 +72,7 @@ macro_rules! with_kind {
             Site => resource::Site,
             Organisation => resource::Organisation,
             Role => resource::Role,
+            Rota => resource::Rota,
             Settings => resource::FlowSettings,
             Policy => resource::Policy,
             Webhook => webhook::Webhook,
@@ -108,6 +110,7 @@ pub(crate) fn deployable(resource: &Resource) -> &dyn Deployable {
         Resource::Site(site) => site,
         Resource::Organisation(organisation) => organisation,
         Resource::Role(role) => role,
+        Resource::Rota(rota) => rota,
         Resource::Settings(settings) => settings,
         Resource::Policy(policy) => policy,
         Resource::Webhook(webhook) => webhook,

@@ -62,7 +62,7 @@ impl Kind for Role {
     }
 
     fn is_named_by_flow(&self, document: &Value, _: Option<&Plan>) -> bool {
-        names_actor(document, &format!("role:{}", self.name))
+        ["role", "duty"].iter().any(|kind| names_actor(document, &format!("{kind}:{}", self.name)))
     }
 
     fn remove(context: &mut ApplyContext, name: &Arc<str>, _: &Actor) -> bool {

@@ -100,6 +100,12 @@ fn sample(kind: ResourceKind) -> Sample {
             user: Some("{ kind: person, id: anna, roles: [ guard ] }"),
             sites: all,
         },
+        ResourceKind::Rota => Sample {
+            needs: &["{ kind: person, id: anna }"],
+            text: "{ kind: rota, name: guard, shifts: [ { days: [ mon ], from: '19:00', until: '07:00', people: [ anna ] } ] }",
+            user: None,
+            sites: all,
+        },
         ResourceKind::Settings => Sample {
             needs: &["{ kind: site, name: hq }", flow!("{ set: { n: 1 } }")],
             text: "{ kind: settings, flow: test/user, site: hq, enabled: false }",

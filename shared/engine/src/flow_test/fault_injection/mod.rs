@@ -4,6 +4,7 @@
 //!
 //! `workload` (start and events of the flow) -> `runner` (one run with one fault) -> `campaign` (all runs and the report)
 
+pub(in crate::flow_test) mod answers;
 mod campaign;
 mod fault;
 pub(in crate::flow_test) mod generate;

@@ -14,7 +14,7 @@ use crate::state::TimerKind;
 use crate::state::door_mode::DoorMode;
 use crate::state::effect::{Effect, Outcome, Request};
 use crate::state::instance::Wait;
-use crate::state::work_item::{WorkItem, WorkItemKind};
+use crate::state::work_item::WorkItem;
 use crate::{State, apply};
 use spalla_shared::device::CommandClass;
 use spalla_shared::envelope;
@@ -225,7 +225,9 @@ impl<'a> Runner<'a> {
             self.complete_effect(&effect);
             return true;
         }
-        if let Some(item) = self.state().work_items.values().find(|item| self.next_assignee(item) != Assignee::AllDone).cloned() {
+        // Without time between them, rounds would never end.
+        let is_answered = |item: &&WorkItem| !item.is_next_round() && self.next_assignee(item) != Assignee::AllDone;
+        if let Some(item) = self.state().work_items.values().find(is_answered).cloned() {
             self.complete_work_item(&item);
             return true;
         }
@@ -274,6 +276,9 @@ impl<'a> Runner<'a> {
 
     /// The next person who must complete a work item.
     fn next_assignee(&self, item: &WorkItem) -> Assignee {
+        if item.outside_address().is_some() {
+            return Assignee::Next(Actor::new(&*item.to));
+        }
         let people = self.state().people.values();
         let mut assignees = people
             .filter(|person| is_assignee(self.state(), person, item))
@@ -291,12 +296,7 @@ impl<'a> Runner<'a> {
             Assignee::AllDone => return,
             Assignee::Undeclared => return self.declare_assignee(item),
         };
-        let action = match &item.kind {
-            WorkItemKind::Approval { choices, .. } => {
-                WorkItemAction::Choose { choice: choices.first().cloned().unwrap_or_default(), comment: None }
-            }
-            WorkItemKind::Task { form, .. } => WorkItemAction::Complete { answers: generate::input(Some(form)), comment: None },
-        };
+        let action = WorkItemAction::from(super::answers::willing(item));
         self.completed_work_items += 1;
         let key: Arc<str> = format!("flow-test-{}", self.completed_work_items).into();
         let times = if self.fault == Fault::Duplicate { 2 } else { 1 };
@@ -316,7 +316,11 @@ impl<'a> Runner<'a> {
     /// Declares a person who matches the assignment of a work item.
     fn declare_assignee(&mut self, item: &WorkItem) {
         let (kind, name) = item.to.split_once(':').unwrap_or(("user", &item.to));
-        let (id, roles) = if kind == "role" { (format!("{name}@flow-test"), vec![name.into()]) } else { (name.to_owned(), Vec::new()) };
+        let holder = (0..=item.not_by.len())
+            .map(|number| format!("{}{name}@flow-test", "other-".repeat(number)))
+            .find(|id| !item.excludes(id))
+            .unwrap_or_default();
+        let (id, roles) = if kind == "user" { (name.to_owned(), Vec::new()) } else { (holder, vec![name.into()]) };
         let person = Person { id: id.as_str().into(), roles, ..Person::default() };
         let deploy = crate::declare::validation::deploy(self.state(), vec![Resource::Person(person)], Actor::system());
         if let Err(rejection) = deploy.and_then(|command| self.apply(command)) {

@@ -174,6 +174,8 @@ fn item_value(item: &WorkItem) -> Value {
         ("kind", Value::from(kind)),
         ("text", Value::String(text.clone())),
         ("data", item.data.clone()),
+        ("overdue", Value::Bool(item.is_overdue())),
+        ("added", Value::array(item.added.iter().cloned().map(Value::String).collect())),
     ])
 }
 

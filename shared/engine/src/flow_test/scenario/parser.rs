@@ -237,14 +237,12 @@ impl Parser<'_> {
     fn person(&mut self, value: &Value, pointer: &str) -> Option<PersonAction> {
         let text = |name: &str| value.get(name).and_then(Value::as_str).map(Arc::<str>::from);
         let comment = text("comment");
-        let action = match (text("choose"), value.get("complete")) {
-            (Some(choice), None) => WorkItemAction::Choose { choice, comment },
-            (None, Some(answers)) => WorkItemAction::Complete { answers: answers.clone(), comment },
-            _ => {
-                self.diagnostics.push(Diagnostic::error("bad-value", pointer, "`person` needs exactly one of `choose` and `complete`"));
-                return None;
-            }
-        };
+        let [answers, checks] = ["complete", "checks"].map(|key| value.get(key).cloned().unwrap_or_default());
+        if text("choose").is_none() && answers.is_null() && checks.is_null() {
+            self.diagnostics.push(Diagnostic::error("bad-value", pointer, "`person` needs `choose`, `complete` or `checks`"));
+            return None;
+        }
+        let action = WorkItemAction::from(crate::command::Answer { choice: text("choose"), answers, checks, comment, is_by_link: false });
         Some(PersonAction { who: text("who")?, action, task: text("task"), rejected: text("rejected") })
     }
 

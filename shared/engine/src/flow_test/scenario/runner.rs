@@ -169,7 +169,7 @@ impl ScenarioRun {
     fn person(&mut self, person: &PersonAction) -> Result<(), String> {
         let id = self.find_work_item(person)?;
         let key = format!("scenario-{}", self.next_number()).into();
-        let by = Actor::new(format!("user:{}", person.who));
+        let by = actor_of(person);
         let reply = self.world.apply(Command::WorkItem { id, action: person.action.clone(), by, key }).reply;
         check_reply(reply, person.rejected.as_deref())
     }
@@ -177,8 +177,12 @@ impl ScenarioRun {
     /// The oldest work item that is assigned to the person and that they have not completed.
     fn find_work_item(&self, person: &PersonAction) -> Result<WorkItemId, String> {
         let state = &self.world.state;
-        let declared = state.people.get(&*person.who).ok_or_else(|| format!("the resources declare no person `{}`", person.who))?;
-        let by = Actor::new(format!("user:{}", person.who));
+        let declared = state.people.get(&*person.who);
+        if declared.is_none() && !person.who.starts_with(spalla_shared::recipient::LINK) {
+            return Err(format!("the resources declare no person `{}`", person.who));
+        }
+        let by = actor_of(person);
+        let is_theirs = |item: &WorkItem| declared.map_or(item.to == person.who, |declared| is_assignee(state, declared, item));
         let named = |item: &&WorkItem| match &person.task {
             Some(task) => {
                 expectations::calling_task(state, &item.owner).is_some_and(|(name, reference)| name == *task || reference == *task)
@@ -186,9 +190,7 @@ impl ScenarioRun {
             None => true,
         };
         // If a rejection is expected, the work item may be assigned to someone else.
-        let eligible = |item: &&WorkItem| {
-            person.rejected.is_some() || is_assignee(state, declared, item) && item.votes.iter().all(|vote| vote.by != by)
-        };
+        let eligible = |item: &&WorkItem| person.rejected.is_some() || is_theirs(item) && item.votes.iter().all(|vote| vote.by != by);
         let open = state.work_items.values().filter(eligible).filter(named).min_by_key(|item| (item.created_at, item.id.clone()));
         open.map(|item| item.id.clone()).ok_or_else(|| {
             let open: Vec<String> = state.work_items.values().map(expectations::describe_work_item).collect();
@@ -223,6 +225,10 @@ impl ScenarioRun {
 }
 
 /// Compares a reply with the expected rejection code.
+fn actor_of(person: &PersonAction) -> Actor {
+    if person.who.starts_with(spalla_shared::recipient::LINK) { Actor::new(&*person.who) } else { Actor::user(&person.who) }
+}
+
 fn check_reply(reply: Reply, rejected: Option<&str>) -> Result<(), String> {
     match (reply, rejected) {
         (Ok(_), None) => Ok(()),

@@ -3,11 +3,13 @@
 
 use super::approvals;
 use crate::core::context::ApplyContext;
+use crate::core::permission;
 use crate::state::State;
 use crate::state::approval::{Approval, DecidedApproval};
 use crate::state::instance::{Instance, PolicyHistory};
 use crate::state::work_item::{Vote, WorkItem, WorkItemKind};
-use spalla_shared::id::{Actor, InstanceId};
+use spalla_shared::id::{Actor, InstanceId, RoleName, SiteId};
+use spalla_shared::recipient;
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;
 
@@ -114,7 +116,7 @@ pub(crate) fn record_decision(context: &mut ApplyContext, item: &WorkItem, choic
     let decided = DecidedApproval {
         work_item: item.id.clone(),
         question: approvals::question_digest(question, &item.data),
-        role: item.to.strip_prefix("role:").map(|role| (role.into(), state.building_of_work_item(item))),
+        role: role_of_voters(state, item),
         choice: choice.clone(),
         votes: item.votes.iter().filter(|vote| vote.choice == *choice).map(approval).collect(),
         asked_at: state.civil_clock.log_time(item.created_at),
@@ -124,6 +126,17 @@ pub(crate) fn record_decision(context: &mut ApplyContext, item: &WorkItem, choic
         visit: visit.map(|(id, visit)| (id.clone(), approvals::visit_digest(visit))),
     };
     change_history(context, instance, |history| add_decided(history, Arc::new(decided), now));
+}
+
+/// The role that the voters must keep for their votes to count. After an escalation, it is the first one that all of them have.
+fn role_of_voters(state: &State, item: &WorkItem) -> Option<(RoleName, Option<SiteId>)> {
+    let site = state.building_of_work_item(item);
+    let means = |to: &str, vote: &Vote| {
+        let voter = vote.by.as_str().strip_prefix("user:").and_then(|id| state.people.get(id));
+        voter.is_some_and(|voter| permission::is_recipient(state, voter, to, site.as_ref()))
+    };
+    let to = item.recipients().find(|to| item.added.is_empty() || item.votes.iter().all(|vote| means(to, vote)))?;
+    Some((recipient::role_of(to)?.into(), site))
 }
 
 fn add_decided(history: &mut PolicyHistory, approval: Arc<DecidedApproval>, now: Timestamp) {

@@ -23,6 +23,12 @@ impl Rules {
         self.0 >= 4
     }
 
+    /// Work items have due times, fields, answered checks and more kinds of recipients. Before, those arguments were ignored or refused,
+    /// and the record of a task lacked its checklist.
+    pub fn has_work_forms(self) -> bool {
+        self.0 >= 4
+    }
+
     /// An event of a device that arrives late starts the flows with the effect `alarm`. Before, it started no flow.
     pub fn raises_late_alarms(self) -> bool {
         self.0 >= 4

@@ -127,7 +127,7 @@ table! {
     // Each kind of resource selects what a site gets of it, in `declare::kinds`.
     Mesh [Way::Copy(Subject::Declarations)]:
         flows, settings, profiles, devices, areas, people, access_rules, badges, sites, organisation, roles, policies, connectors,
-        connections;
+        connections, rotas;
     Mesh [Way::Copy(Subject::Declarations), Way::Copy(Subject::Lease)]: mesh_mirror;
     Mesh [Way::Copy(Subject::Declarations)]: registers;
     Mesh [Way::Copy(Subject::Erasures)]: erasures;

@@ -9,7 +9,6 @@ use crate::auth::Principal;
 use spalla_api::access::visits::list::{ListVisits, ShowVisit, VisitQuestion, VisitResponse};
 use spalla_api::access::visits::rows::VisitRow;
 use spalla_api::{ApiError, Page};
-use spalla_engine::core::permission;
 use spalla_engine::record::InstanceStatus;
 use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
 use spalla_shared::id::{InstanceId, SiteId};
@@ -78,7 +77,7 @@ async fn show(app: App, principal: Principal, ShowVisit { id }: ShowVisit) -> Re
 }
 
 fn question(mesh: &spalla_engine::State, principal: &Principal, item: &WorkItem, site: Option<&SiteId>) -> VisitQuestion {
-    let is_asked = |person: &Person| permission::is_recipient(mesh, person, &item.to, site);
+    let is_asked = |person: &Person| spalla_engine::core::work_items::recipient_for(mesh, item, person, site).is_some();
     let (title, choices) = match &item.kind {
         WorkItemKind::Approval { question, choices, .. } => (question, choices.iter().map(ToString::to_string).collect()),
         WorkItemKind::Task { title, .. } => (title, Vec::new()),

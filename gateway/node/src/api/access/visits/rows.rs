@@ -201,8 +201,10 @@ fn message(step: &Step) -> Option<(&str, &str)> {
 /// The name of `user:…` or `role:…`.
 pub(in crate::api) fn recipient_name(mesh: &State, to: &str) -> String {
     match to.split_once(':') {
-        Some(("role", role)) => permission::role(mesh, permission::known_assignment(mesh, role).0).title.to_string(),
+        Some(("role" | "duty", role)) => permission::role(mesh, permission::known_assignment(mesh, role).0).title.to_string(),
         Some(("user", id)) => mesh.person_name(id),
+        // Everybody who sees the list would otherwise get the phone number.
+        Some(("link", _)) => "Somebody with a link".into(),
         _ => to.to_owned(),
     }
 }
