@@ -55,7 +55,7 @@ fn dialled(digits: &str, home: Option<Country>) -> Option<String> {
     if let Some(national) = stripped.as_deref().filter(|national| home.has(national)) {
         return Some(home.complete(national));
     }
-    // Without its prefix, a fixed line cannot be told from a local number, or from a foreign one that has lost its `+`.
+    // Without its prefix, a fixed line looks like a local number, or like a foreign one that has lost its `+`.
     let is_whole = |number: &&str| home.has_mobile(number) || (home.national_prefix().is_none() && home.has(number));
     let after_code = digits.strip_prefix(&home.code.to_string());
     match (Some(digits).filter(is_whole), after_code.filter(is_whole)) {

@@ -1,12 +1,10 @@
 //! The value of a photo, a signature or a file. The bytes are stored outside the log, under their hash.
 
 use super::spelling::is_invisible;
-use super::{FieldType, Reason};
+use super::{FILE_LEN_MAX, FieldType, Reason};
 use crate::value::Value;
 use std::sync::Arc;
 
-/// Bytes of one file: as many as the body of a request.
-pub const FILE_LEN_MAX: usize = 4 << 20;
 /// The media types of photos and signatures. None of them can contain a script.
 pub const PICTURE_TYPES: [&str; 3] = ["image/jpeg", "image/png", "image/webp"];
 /// Bytes of a name or a media type, as file systems allow for a name.

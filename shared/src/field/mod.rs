@@ -27,13 +27,13 @@ mod spelling;
 #[cfg(test)]
 mod tests;
 
-pub use attachment::{Attachment, FILE_LEN_MAX, PICTURE_TYPES};
+pub use attachment::{Attachment, PICTURE_TYPES};
 pub use declaration::{FIELD_COUNT_MAX, SCHEMA, check};
 pub use error::{FieldError, Reason};
 pub use json_schema::{FORMATS, Parser, json_type, parse_by_schema, without_formats};
 pub use locale::{Locale, PhoneParser};
 pub use number::readings as number_readings;
-pub use spelling::{TEXT_LEN_MAX, is_invisible, tidy};
+pub use spelling::{is_invisible, tidy};
 
 use crate::card_format::normalise_plate;
 use crate::search_text::folded;
@@ -43,6 +43,10 @@ use std::cmp::Ordering;
 use std::sync::Arc;
 use utoipa::ToSchema;
 
+/// Characters of a text.
+pub const TEXT_LEN_MAX: usize = 4000;
+/// Bytes of one file: as many as the body of a request.
+pub const FILE_LEN_MAX: usize = 4 << 20;
 /// Rows of one field. The value travels in log entries, and its form has a control for each cell.
 pub const ROW_COUNT_MAX: usize = 100;
 

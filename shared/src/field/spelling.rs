@@ -2,14 +2,12 @@
 //!
 //! Characters are classified only by tables that `pinned_dependencies.rs` of the engine pins: white space, control, and lower case.
 
-use super::{Locale, Reason};
+use super::{Locale, Reason, TEXT_LEN_MAX};
 use crate::card_format::normalise_plate;
 use crate::outside_text::has_placeholder;
 use crate::value::Value;
 use std::sync::Arc;
 
-/// Characters of a text.
-pub const TEXT_LEN_MAX: usize = 4000;
 /// Bytes of any other spelling. The longest e-mail address has 254.
 const LINE_LEN_MAX: usize = 320;
 /// See `outside_text`. A value that keeps the typed letters must keep this mark too.

@@ -16,7 +16,6 @@ endpoints! {
         response: Data<UploadedAttachment>,
         errors: { 429: "The caller has uploaded too much within an hour, or the disk is nearly full" },
         access: LoggedIn,
-        from_cloud: Response,
     }
 
     /// A file that a field names. It needs `view` in its building, for an entry the right to see that, or an open work item of the caller that shows it.
