@@ -17,7 +17,7 @@ use spalla_api::flows::GroupQuery;
 use spalla_api::flows::instance_start::{NewInstance, StartInstance};
 use spalla_api::flows::instances::{InstanceOperation, OperateInstance};
 use spalla_api::flows::requests::{ListRequestForms, ListRequests, RequestForm, RequestQuery, ShowMilestones};
-use spalla_shared::field::without_formats;
+use spalla_shared::field::{FieldError, Locale, parse_by_schema, without_formats};
 use spalla_shared::id::InstanceId;
 use spalla_shared::schema::{self, ViolationKind};
 use spalla_shared::value::Value as FlowValue;
@@ -116,13 +116,21 @@ async fn start(client: Client, Query(wanted): Query<Wanted>, Form(typed): Form<T
     }
 }
 
-/// The API checks the input as well, but does not say in which field the mistake is.
+/// The API checks the input as well, but does not say which field breaks a rule of the schema.
 fn first_mistake(form: &Value, input: &Value) -> Option<RefusedField> {
     if let Some(field) = forms::first_missing(form, input) {
         return Some(RefusedField::new(field.as_str(), "missing"));
     }
     // The API parses the fields with a format, and names the one that it refuses.
-    let violations = schema::validate(&without_formats(&FlowValue::from(form)), &FlowValue::from(input)).err().unwrap_or_default();
+    let form_of_types = without_formats(&FlowValue::from(form));
+    let parsed = match parse_by_schema(&form_of_types, &FlowValue::from(input), &|field, typed| field.parse(typed, &Locale::plain())) {
+        Ok(parsed) => parsed,
+        Err(errors) => {
+            let FieldError { field, reason } = errors.first()?;
+            return Some(RefusedField::new(&forms::path_of(form, &format!("/{field}"))?, reason.code()));
+        }
+    };
+    let violations = schema::validate(&form_of_types, &parsed).err().unwrap_or_default();
     let mut wrong = violations.iter().filter(|violation| violation.kind != ViolationKind::MissingKey);
     let field = wrong.find_map(|violation| forms::path_of(form, &violation.pointer));
     let at = |field: &str| input[field].as_str()?.parse::<jiff::Timestamp>().ok();
@@ -166,6 +174,7 @@ mod tests {
         let mistake = |input: Value| first_mistake(&form, &input).map(|refused| format!("{} {}", refused.field, refused.reason));
         assert_eq!(mistake(json!({})).as_deref(), Some("work missing"));
         assert_eq!(mistake(json!({ "work": "welding" })).as_deref(), Some("work invalid"));
+        assert_eq!(mistake(json!({ "work": "weld", "from": "soon" })).as_deref(), Some("from not-time"));
         let backwards = json!({ "work": "weld", "from": "2027-01-02T09:00:00Z", "until": "2027-01-01T09:00:00Z" });
         assert_eq!(mistake(backwards).as_deref(), Some("until before-start"));
         assert_eq!(mistake(json!({ "work": "weld" })), None);

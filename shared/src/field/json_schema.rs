@@ -21,10 +21,10 @@ pub const FORMATS: [(&str, FieldType); 9] = [
 pub type Parser<'a> = &'a dyn Fn(&Field, &Value) -> Result<Value, FieldError>;
 
 /// Parses each value in `typed` for which the schema has a field. A field is named by its path, as `visitors/0/phone`. A value that is
-/// valid without one of [`FORMATS`] stays exactly as it is, and so does one that is invalid and unreadable: validation reports that.
+/// valid without one of [`FORMATS`] stays exactly as it is.
 ///
 /// # Errors
-/// One for each value with one of [`FORMATS`] that `parse` refuses.
+/// One for each value that `parse` refuses.
 pub fn parse_by_schema(schema: &Value, typed: &Value, parse: Parser) -> Result<Value, Vec<FieldError>> {
     let mut errors = Vec::new();
     let parsed = parse_node(schema, typed, "", parse, &mut errors);
@@ -88,7 +88,8 @@ pub fn json_type(schema: &Value) -> Option<&str> {
 }
 
 fn parse_node(schema: &Value, typed: &Value, path: &str, parse: Parser, errors: &mut Vec<FieldError>) -> Value {
-    if let Some(kind) = FieldType::of_format(schema) {
+    let of_text = || FieldType::of_schema(schema).filter(|kind| typed.as_str().is_some_and(|text| is_other_spelling(schema, *kind, text)));
+    if let Some(kind) = FieldType::of_format(schema).or_else(of_text) {
         return parse(&Field::new(path, kind), typed).unwrap_or_else(|error| {
             errors.push(error);
             Value::Null
@@ -112,11 +113,6 @@ fn parse_node(schema: &Value, typed: &Value, path: &str, parse: Parser, errors: 
             let part = schema.get("items").unwrap_or(&Value::Null);
             let parsed = items.iter().enumerate().map(|(index, item)| parse_node(part, item, &below(&index.to_string()), parse, errors));
             Value::array(parsed.collect())
-        }
-        Value::String(text) => {
-            let kind = FieldType::of_schema(schema).filter(|kind| is_other_spelling(schema, *kind, text));
-            let parsed = kind.and_then(|kind| parse(&Field::new(path, kind), typed).ok());
-            parsed.filter(|parsed| !parsed.is_null()).unwrap_or_else(|| typed.clone())
         }
         _ => typed.clone(),
     }
@@ -159,13 +155,13 @@ mod tests {
         assert_eq!(parsed(typed), Ok(json(stored)));
         assert_eq!(validate(&json(SCHEMA), &json(stored)), Ok(()));
         assert_eq!(parsed(r#"{"until": " "}"#), Ok(json("{}")));
-        let refused = parsed(r#"{"until": "none", "lorries": [{"plate": "?"}]}"#);
-        assert_eq!(refused.unwrap_err(), ["lorries/0/plate not-plate", "until not-day"]);
+        let refused = parsed(r#"{"until": "none", "lorries": [{"plate": "?", "kg": "1,234"}]}"#);
+        assert_eq!(refused.unwrap_err(), ["lorries/0/kg ambiguous-number", "lorries/0/plate not-plate", "until not-day"]);
     }
 
     #[test]
     fn what_was_valid_without_the_formats_stays_as_it_is() {
-        let typed = r#"{"at": "2027-01-05T09:00:00+01:00", "note": " 1,5 ", "other": null, "lorries": [{"kg": "heavy"}]}"#;
+        let typed = r#"{"at": "2027-01-05T09:00:00+01:00", "note": " 1,5 ", "other": null, "lorries": [{"kg": 1.5}]}"#;
         assert_eq!(parsed(typed), Ok(json(typed)));
     }
 
