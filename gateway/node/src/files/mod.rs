@@ -107,7 +107,8 @@ impl Files {
         loop {
             tokio::time::sleep(CHECK_INTERVAL).await;
             let Some(groups) = self.mesh.upgrade().map(|mesh| mesh.groups()) else { continue };
-            let is_current = groups.iter().any(|group| group.id().site().is_none() && !group.state_freshness().stale);
+            let has_current_mesh = groups.iter().any(|group| group.id().site().is_none() && !group.state_freshness().stale);
+            let is_current = has_current_mesh && groups.iter().all(|group| group.is_loaded() && !group.is_behind());
             let mut used = BTreeSet::new();
             for group in groups {
                 used.extend(group.state().read().files_in_use());
