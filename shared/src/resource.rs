@@ -18,6 +18,7 @@ mod egress;
 mod file_id;
 mod holiday_calendar;
 mod identity_provider;
+pub mod monitor;
 mod organisation;
 mod person;
 mod picture;
@@ -58,6 +59,7 @@ pub use egress::egress_warning;
 pub use file_id::FileId;
 pub use holiday_calendar::{Holiday, HolidayCalendar};
 pub use identity_provider::IdentityProvider;
+pub use monitor::Monitor;
 pub use organisation::{
     BackupSchedule, LOGO_SIZE_MAX, MailEncryption, MailProvider, MailServer, Organisation, SettingError, VISITS_KEPT_DAYS_DEFAULT,
 };
@@ -208,6 +210,7 @@ kinds! {
     "printer" => Printer(Printer),
     "register" => Register(Register),
     "rota" => Rota(Rota),
+    "monitor" => Monitor(Monitor),
 }
 
 /// A checked flow document as canonical JSON.

@@ -89,6 +89,8 @@ pub const TIME_OF_DAY: u32 = 4;
 pub const SITE_FIRST: u32 = 4;
 /// Schemas of flows have the formats of fields; the state keeps the files that fields name.
 pub const FIELDS: u32 = 4;
+/// Monitors, with the commands `ReportReadings` and `SealReadings`.
+pub const MONITORS: u32 = 4;
 /// The command `DeclineVersion`.
 pub const DECLINED_VERSIONS: u32 = 4;
 /// Due times, escalation, rounds, answered checks and fields of work items; teams on duty; links for people without an account.
@@ -256,6 +258,7 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("function", "visit.update*", 2),
     ("function", "visit.*", 3),
     ("holiday-calendar", "*", 3),
+    ("monitor", "*", 4),
     ("organisation", "*", 3),
     ("person", "access_groups", 3),
     ("person", "active", 2),

@@ -32,3 +32,12 @@ pub fn read_blocks(text: &str) {
         let _ = row.lines();
     }
 }
+
+/// Reads `bytes` as a chunk of kept readings, inflated or not, and as a minute of their tail.
+pub fn read_readings(bytes: &[u8]) {
+    use crate::readings::{Chunk, decode_minute};
+    assert!(decode_minute(bytes).count() <= bytes.len());
+    for chunk in Chunk::parse(bytes).into_iter().chain(Chunk::decode(bytes)) {
+        assert_eq!(Chunk::decode(&chunk.encode()).ok(), Some(chunk));
+    }
+}

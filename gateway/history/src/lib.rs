@@ -40,6 +40,7 @@ mod prune;
 mod pruner;
 mod query;
 mod reader;
+pub mod readings;
 mod recent;
 mod related;
 mod replay;

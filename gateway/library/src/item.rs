@@ -32,7 +32,12 @@ struct LibraryFlows;
 
 /// Ready flows that another one has replaced, each with its successor. The library offers them only to a mesh that has them. Their files
 /// stay, so that their names keep working. A tag in the file would need a new version, which every such mesh would be asked to deploy.
-const SUCCESSORS: &[(&str, &str)] = &[("spalla/delivery", "spalla/lorry"), ("spalla/goods-gate", "spalla/lorry")];
+const SUCCESSORS: &[(&str, &str)] = &[
+    ("spalla/cold-chain", "spalla/excursion"),
+    ("spalla/sensor-limit", "spalla/excursion"),
+    ("spalla/delivery", "spalla/lorry"),
+    ("spalla/goods-gate", "spalla/lorry"),
+];
 
 static ITEMS: LazyLock<Vec<Item>> = LazyLock::new(|| {
     let flows = [folder::<Flows>(Kind::Flow), folder::<SiteFlows>(Kind::Flow), folder::<LibraryFlows>(Kind::Flow)];

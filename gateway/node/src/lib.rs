@@ -23,6 +23,7 @@ pub mod legacy;
 pub mod lists;
 pub mod mesh;
 mod mode_report;
+pub mod monitors;
 mod open_alarms;
 mod plain_text;
 pub mod problem_list;

@@ -31,6 +31,7 @@ mod list_file;
 mod login;
 mod mail;
 mod mesh;
+mod monitor;
 mod organisation;
 mod output;
 mod person;
@@ -112,7 +113,7 @@ enum Command {
     Token(token::TokenCommand),
     /// Show the status of the gateway.
     Status,
-    /// Apply declared resources: flows, profiles, devices, pools, areas, people, access rules, policies, service clients, webhooks and connections.
+    /// Apply declared resources: flows, profiles, devices, monitors, pools, areas, people, access rules, policies, service clients, webhooks and connections.
     Apply(apply::ApplyArgs),
     /// Delete a declared resource that nothing uses any more, e.g. `spalla delete device hq/door-1`.
     Delete(delete::DeleteArgs),
@@ -158,6 +159,9 @@ enum Command {
     /// Inspect areas, and reset anti-passback.
     #[command(subcommand)]
     Area(area::AreaCommand),
+    /// List monitors, and export the readings that they keep.
+    #[command(subcommand)]
+    Monitor(monitor::MonitorCommand),
     /// Lock a building down, and see which doors have confirmed a lockdown or a fire release.
     #[command(subcommand)]
     DoorMode(door_mode::DoorModeCommand),
@@ -289,6 +293,7 @@ fn run(cli: Cli) -> Result<ExitCode> {
         Command::Access(command) => with_gateway(&connection, async |client| access::run(client, command, json).await),
         Command::Block(command) => with_gateway(&connection, async |client| block::run(client, command, json).await),
         Command::Area(command) => with_gateway(&connection, async |client| area::run(client, command, json).await),
+        Command::Monitor(command) => with_gateway(&connection, async |client| monitor::run(client, command, json).await),
         Command::DoorMode(command) => with_gateway(&connection, async |client| door_mode::run(client, command, json).await),
         Command::Client(command) => with_gateway(&connection, async |client| service_client::run(client, command, json).await),
         Command::Webhook(command) => webhook::run(&connection, command, json),

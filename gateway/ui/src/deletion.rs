@@ -29,6 +29,7 @@ async fn delete(client: Client, Form(form): Form<Deletion>) -> Result<Response, 
         client.call(DeleteResource { kind: form.kind.clone(), name: form.name, query: DeleteResourceQuery::default() }).await?.data;
     let list = match form.kind.as_str() {
         "device" => "/devices",
+        "monitor" => "/monitors",
         "person" => "/people",
         "connection" => "/connections",
         "access-rule" => "/access",

@@ -54,6 +54,7 @@ mod library;
 mod lockdown;
 mod machine_login;
 mod mail;
+mod monitors;
 mod muster;
 mod muster_links;
 mod muster_reports;
@@ -142,6 +143,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(deletion::routes())
         .merge(desk_equipment::routes())
         .merge(devices::routes())
+        .merge(monitors::routes())
         .merge(door_assistant::routes())
         .merge(door_modes::routes())
         .merge(doors::routes())

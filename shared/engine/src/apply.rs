@@ -31,6 +31,7 @@ use crate::flows::{policy, reading_changes, schedule, versions};
 use crate::legacy::{v2, v3};
 use crate::mesh::receive;
 use crate::mesh::{client_audit, connection_alarms, connectivity, roster, site_group, skipped_entry, uplink};
+use crate::monitors;
 use crate::people::credentials;
 use crate::people::{identity, lifecycle};
 use crate::provisioning;
@@ -167,6 +168,8 @@ fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
         Command::AntiPassback(command) => presence::handle(context, command),
         Command::ReportOutages { lost, restored } => connectivity::handle_outages(context, lost, restored),
         Command::DoorReports { node, reports } => modes::observation::handle(context, *node, reports),
+        Command::ReportReadings { reports } => monitors::handle_reports(interpreter, reports),
+        Command::SealReadings(seal) => monitors::handle_seal(context, seal),
         Command::EvacuationReport(report) => evacuation_release::handle(context, report),
         Command::VisitorLeft { instance, by } => visits::register::handle_left(context, instance, by),
         Command::Muster(command) => muster::handle(context, command),
@@ -277,6 +280,7 @@ fn fire_timer(interpreter: &mut Interpreter, timer: Timer) {
         TimerKind::LastDayReview => lifecycle::review_last_days(interpreter.context),
         TimerKind::WorkItemDue { item } => crate::work::escalation::handle_due(interpreter.context, &item),
         TimerKind::RollCallExpiry => muster::handle_expiry(interpreter.context),
+        TimerKind::MonitorDue { monitor } => monitors::handle_due(interpreter, &monitor),
         TimerKind::ReadingLasted(watched) => {
             if let Some(event) = reading_changes::lasted(interpreter.context, &watched, timer.due) {
                 interpreter.deliver_event(&event, true);

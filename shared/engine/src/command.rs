@@ -232,6 +232,12 @@ pub enum Command {
         node: NodeId,
         reports: Vec<DoorReport>,
     },
+    /// The current readings of monitors whose verdict they change. Proposed to site groups only.
+    ReportReadings {
+        reports: Vec<crate::state::monitor::MonitorReport>,
+    },
+    /// Records the hash of a day of kept readings. Proposed to site groups only.
+    SealReadings(crate::state::monitor::DaySeal),
     /// Accepted by all groups.
     Block(BlockCommand),
     /// Accepted by site groups only.

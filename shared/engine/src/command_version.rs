@@ -128,6 +128,7 @@ impl Command {
             Self::PlanPart(_) | Self::ReviewLeavers => spalla_shared::semantics::PLANS,
             Self::Register(_) => spalla_shared::semantics::REGISTERS,
             Self::DeclineVersion { .. } => spalla_shared::semantics::DECLINED_VERSIONS,
+            Self::ReportReadings { .. } | Self::SealReadings(_) => spalla_shared::semantics::MONITORS,
             Self::Press(_) => spalla_shared::semantics::BUTTONS,
             Self::ReportTimeOfDay { .. } => spalla_shared::semantics::TIME_OF_DAY,
             Self::Sweep => spalla_shared::semantics::GOVERNANCE,

@@ -18,7 +18,7 @@
 //! | `mesh` | gateways, and what arrives from other groups |
 //! | `events`, `functions`, `erasure` | take an event in; what flows can call; take a person out of everything |
 //! | `declare`, `work` | resources with their validation and four-eyes control; what people do with work items |
-//! | `provisioning` | people and passes in other access control systems |
+//! | `provisioning`, `monitors` | people and passes in other access control systems; conditions over readings |
 //! | `visits`, `registers`, `emergencies` | visits; entries with their stages; lockdown, fire release and roll call |
 //! | `doors` | decisions, rules, blocks, presence, interlocks, modes and device commands |
 //! | `people`, `flows` | people with their logins, badges and credentials; the interpreter and policies |
@@ -42,6 +42,7 @@ pub mod flows;
 mod functions;
 pub mod legacy;
 pub mod mesh;
+pub mod monitors;
 mod outside_commands;
 pub mod people;
 pub mod planner;

@@ -45,6 +45,9 @@ impl Command {
             Self::Identity(IdentityCommand::LogInWithProvider { name, .. }) => name.edit_texts(mark),
             Self::Identity(IdentityCommand::NameGroup { group: Some(group), .. }) => group.name.edit_texts(mark),
             Self::Muster(MusterCommand::Mark { marks, .. }) => marks.iter_mut().for_each(|new| new.name.edit_texts(mark)),
+            Self::ReportReadings { reports } => {
+                reports.iter_mut().flat_map(|report| &mut report.readings).for_each(|(_, value)| value.edit_texts(mark));
+            }
             Self::ReportProblem { problem, .. } => {
                 let mut text = std::sync::Arc::<str>::from(problem.text.as_str());
                 text.edit_texts(mark);
@@ -87,6 +90,7 @@ impl Command {
             | Self::AntiPassback(_)
             | Self::ReportOutages { .. }
             | Self::DoorReports { .. }
+            | Self::SealReadings(_)
             | Self::EvacuationReport(_)
             | Self::VisitorLeft { .. }
             | Self::WatchList(_)

@@ -175,6 +175,7 @@ actions! {
         InstanceCompleted "instance.completed",
         InstanceFaulted "instance.faulted",
         InstanceIncident "instance.incident",
+        InstanceStartDropped "instance.start-dropped",
         InstanceStartRejected "instance.start-rejected",
         InstanceStarted "instance.started",
     }
@@ -208,6 +209,10 @@ actions! {
         MeshJoined "mesh.joined",
         MeshRecovered "mesh.recovered",
         MeshRemoved "mesh.removed",
+    }
+    Monitor "monitor" {
+        MonitorCleared "monitor.cleared",
+        MonitorRaised "monitor.raised",
     }
     Muster "muster" {
         MusterDrillAnnounced "muster.drill-announced",
@@ -259,6 +264,9 @@ actions! {
     }
     Publish "publish" {
         PublishDenied "publish.denied",
+    }
+    Readings "readings" {
+        ReadingsSealed "readings.sealed",
     }
     Relay "relay" {
         RelayOverflow "relay.overflow",

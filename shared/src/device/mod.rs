@@ -25,5 +25,5 @@ pub use opening_rules::{ClassError, check_messages};
 pub use payload::{Payload, parse as parse_payload};
 pub use profile::{
     AckSpec, Bound, Capability, CapabilityKind, CommandClass, CommandSpec, Condition, Confirm, Cover, DoorModes, EventSpec, FailMode,
-    ModeSpec, OPENING_EXPIRY_MAX_MS, Profile, ProfileError, PropertySpec,
+    ModeSpec, OPENING_EXPIRY_MAX_MS, Profile, ProfileError, PropertySpec, unit_symbol,
 };

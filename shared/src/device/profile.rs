@@ -176,6 +176,11 @@ pub struct PropertySpec {
     pub stale_after_ms: Option<u64>,
 }
 
+/// The unit of a property as people write it.
+pub fn unit_symbol(unit: &str) -> &str {
+    if unit == "Cel" { "°C" } else { unit }
+}
+
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct EventSpec {

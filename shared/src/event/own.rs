@@ -62,6 +62,9 @@ own_events! {
     /// A feed would remove too many records.
     FeedConfirmationNeeded "spalla.feed.confirmation-needed",
     LogEntrySkipped "spalla.log.entry-skipped",
+    /// An excursion of a monitor has begun, or goes on while no one deals with it. The subject is the monitor.
+    MonitorRaised "spalla.monitor.raised",
+    MonitorCleared "spalla.monitor.cleared",
     PresenceListFull "spalla.presence.list-full",
     /// A serious problem of the installation has lasted for its patience. The subject is its key.
     ProblemRaised "spalla.problem.raised",

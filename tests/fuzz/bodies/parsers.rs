@@ -56,6 +56,7 @@ pub fn request(data: &[u8]) {
 }
 
 pub fn stored(data: &[u8]) {
+    spalla_history::fuzzing::read_readings(data);
     assert_eq!(Packed::new(data).unpack().as_deref(), Some(data));
     let _ = EncodedSnapshot::check(data.to_vec().into()).map(|snapshot| (snapshot.meta(), snapshot.state()));
     spalla_broker::fuzzing::decode_stored(data);

@@ -15,6 +15,10 @@ const RESOURCES: &str = "
 ---
 { kind: site, name: plant, title: Plant, time_zone: UTC, address: 1 Xyzzy Road }
 ---
+{ kind: device, id: plant/fridge, profile: temperature-sensor }
+---
+{ kind: monitor, name: plant/cold, title: Xyzzy, when: [ { device: plant/fridge, property: temperature, is: above, value: 5 } ], keep: { days: 1 } }
+---
 { kind: area, name: vault, doors: [ plant/gate ], anti_passback: { rule: soft } }
 ---
 { kind: area, name: gates, doors: [ hq/gate, plant/gate ] }

@@ -16,6 +16,7 @@ mod guard;
 mod help;
 mod lists;
 mod mail;
+mod monitors;
 mod own_building;
 mod people;
 mod records;

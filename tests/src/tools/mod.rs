@@ -17,6 +17,7 @@ mod large;
 mod latency;
 mod lists;
 mod program;
+mod readings;
 mod reconcile;
 mod report;
 mod restart;
@@ -46,6 +47,7 @@ enum Tool {
     Large(large::Args),
     Latency(latency::Args),
     Lists(lists::Args),
+    Readings(readings::Args),
     Reconcile(reconcile::Args),
     Restart(restart::Args),
     Sites(sites::Args),
@@ -76,6 +78,7 @@ pub fn run() -> Option<ExitCode> {
         Tool::Large(args) => block_on(large::run(args, report)),
         Tool::Latency(args) => block_on(latency::run(args, report)),
         Tool::Lists(args) => block_on_one_thread(lists::run(args, report)),
+        Tool::Readings(args) => readings::run(args, report),
         Tool::Reconcile(args) => block_on(reconcile::run(args, report)),
         Tool::Restart(args) => block_on(restart::run(args, report)),
         Tool::Sites(args) => block_on(sites::run(args, report)),

@@ -10,6 +10,7 @@ pub mod drivers;
 pub mod floors;
 pub mod installation;
 pub mod list;
+pub mod monitors;
 pub mod proposals;
 pub mod sites;
 pub mod states;
@@ -26,6 +27,7 @@ pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[
     floors::ENDPOINTS,
     installation::ENDPOINTS,
     list::ENDPOINTS,
+    monitors::ENDPOINTS,
     proposals::ENDPOINTS,
     sites::ENDPOINTS,
     watch::ENDPOINTS,

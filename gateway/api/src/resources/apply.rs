@@ -13,7 +13,7 @@ use utoipa::openapi::path::{Parameter, ParameterIn};
 use utoipa::{IntoParams, ToSchema};
 
 endpoints! {
-    /// Declares flows, profiles, devices, pools, areas, sites, people, access rules, policies, service clients and webhooks from YAML
+    /// Declares flows, profiles, devices, monitors, pools, areas, sites, people, access rules, policies, service clients and webhooks from YAML
     /// documents, all or none.
     ///
     /// To change a resource without losing changes that others make at the same time: read it with `GET /api/v1/resources/{kind}/{name}`, and

@@ -91,6 +91,7 @@ pub struct Services {
     pub audit_checks: Arc<spalla_history::Checks>,
     pub report_cache: Arc<records::activity::ReportCache>,
     pub devices: LocalDevices,
+    pub monitors: crate::monitors::Monitors,
     pub webhooks: Arc<Webhooks>,
     pub connections: Connections,
     pub system_codes: SystemCodes,

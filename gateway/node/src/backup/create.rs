@@ -11,6 +11,7 @@ use spalla_broker::clock::wall_now;
 use spalla_consensus::{GroupRef, GroupSnapshot, Mesh, offline_recovery};
 use spalla_engine::erasure::erase_before_restore;
 use spalla_history::disk::disk_space;
+use spalla_history::readings::{READINGS_FILE_NAME, Readings};
 use spalla_history::{FILE_NAME, History};
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::GroupId;
@@ -68,7 +69,7 @@ pub async fn create(config: &Config, mesh: &Mesh, history: &History, turn: &Turn
     let written = run_blocking(turn, move || {
         let history_snapshot = history_snapshot.recv().map_err(|_| BackupError::Failed("cannot read the history".into()))?;
         let history_snapshot = history_snapshot.map_err(BackupError::Failed)?;
-        let files_size: u64 = used.iter().filter_map(|id| stored.size(id)).sum();
+        let files_size: u64 = used.iter().filter_map(|id| stored.size(id)).chain(Readings::in_folder(&config.data).size()).sum();
         let needed = needed_space(history_snapshot.size().map_err(BackupError::Failed)?.saturating_add(files_size), &snapshots);
         check_space(&config.data, needed, disk_space(&config.data).map(|disk| disk.free))?;
         let history = path.with_file_name(FILE_NAME);
@@ -141,6 +142,16 @@ fn write(config: &Config, path: &Path, history: &Path, snapshots: Vec<GroupSnaps
         let packed = path.with_file_name(FILES);
         Folder::new(&config.data).pack(&used, &packed).map_err(|error| BackupError::File { path: packed.clone(), error })?;
         files.push((FILES.to_owned(), packed));
+    }
+    let readings = Readings::in_folder(&config.data);
+    if readings.size().is_some() {
+        let copy = path.with_file_name(READINGS_FILE_NAME);
+        match readings.copy_to(&copy) {
+            Ok(()) => files.push((READINGS_FILE_NAME.to_owned(), copy)),
+            Err(error) => {
+                return Err(BackupError::Failed(format!("{error}; if the file is damaged, remove it while the gateway is stopped")));
+            }
+        }
     }
     let mut parts = Vec::with_capacity(files.len());
     for (name, file) in &files {

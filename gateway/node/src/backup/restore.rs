@@ -16,6 +16,7 @@ use spalla_engine::Command;
 use spalla_engine::command::{CallsCommand, FeedCommand, MemberCommand};
 use spalla_engine::erasure::erase_before_restore;
 use spalla_engine::mesh::incarnation::restore_gap;
+use spalla_history::readings::{READINGS_FILE_NAME, Readings};
 use spalla_history::{FILE_NAME, History, ScopedErasure, Verification, archive_groups, archive_suffix, copy_groups, verify_audit};
 use spalla_service::private_files;
 use spalla_shared::erasure::Erasure;
@@ -134,11 +135,20 @@ async fn extract_files(config: &Config, backups: &BackupSet, erasures: Vec<Erasu
     backup.extract(FILE_NAME, &history)?;
     archive_groups(&history, &groups, &archive_suffix(backup.manifest.epoch + 1))?;
     extract_groups(config, backup, &groups, &erasures).await?;
+    let has_readings = |file: &BackupFile| file.manifest.parts.iter().any(|part| part.name == READINGS_FILE_NAME);
+    if has_readings(backup) {
+        backup.extract(READINGS_FILE_NAME, &config.data.join(READINGS_FILE_NAME))?;
+    }
     for (further, groups) in &backups.further {
         let folder = tempfile::tempdir_in(&config.data).map_err(|error| BackupError::File { path: config.data.clone(), error })?;
         let other_history = folder.path().join(FILE_NAME);
         further.extract(FILE_NAME, &other_history)?;
         copy_groups(&other_history, &history, groups)?;
+        if has_readings(further) {
+            further.extract(READINGS_FILE_NAME, &folder.path().join(READINGS_FILE_NAME))?;
+            let imported = Readings::in_folder(&config.data).import_file(&Readings::in_folder(folder.path()));
+            imported.map_err(|error| BackupError::Failed(error.to_string()))?;
+        }
         extract_groups(config, further, groups, &erasures).await?;
     }
     if backup.manifest.parts.iter().any(|part| part.name == FILES) {

@@ -31,6 +31,7 @@ pub struct GroupTasks {
     pub collector: Option<Collector>,
     pub history: History,
     pub members: Members,
+    pub monitors: crate::monitors::Monitors,
     /// The group of this gateway's site.
     pub site_group: GroupRef,
     /// Weak: the mesh must be able to stop while these tasks run.
@@ -79,6 +80,7 @@ impl GroupTasks {
             let contact_age_max = self.config.peers.tuning().election_max;
             tasks.spawn(name("outages of devices"), report_outages(group.clone(), site.clone(), contact_age_max));
             tasks.spawn(name("evacuation reports"), report_evacuations(group.clone(), site.clone(), mesh_group.clone()));
+            tasks.spawn(name("readings of monitors"), self.monitors.clone().report_readings(group.clone(), site.clone()));
             if site == self.config.site {
                 tasks.spawn(name("door reports"), report_doors(group.clone(), mesh_group.clone(), self.hub.telemetry.clone()));
             }

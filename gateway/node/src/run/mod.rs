@@ -29,6 +29,7 @@ use crate::mesh::members::{self, CertificateService, Members};
 use crate::mesh::secrets;
 use crate::mesh::secrets::badge_key::BadgeKey;
 use crate::mesh::secrets::{EnteredSecrets, MeshSecrets};
+use crate::monitors::{self, MonitorService, Monitors};
 use crate::trace_export::{Collector, export_request_spans};
 use crate::uplink::{self, RunningUplink};
 use crate::visits::{PrintJobs, Printers};
@@ -275,6 +276,17 @@ async fn serve(
     tasks.spawn("sweeps", person_erasure::propose_sweeps(Arc::downgrade(&mesh)));
     tasks.spawn("deletion of leavers", crate::declare::leavers::delete_expired(group.clone()));
     tasks.spawn("late screening", crate::visits::screen_missed_visits(Arc::downgrade(&mesh), group.clone()));
+    let monitors = Monitors {
+        node: config.node,
+        site: config.site.clone(),
+        mesh_group: group.clone(),
+        mesh: Arc::downgrade(&mesh),
+        telemetry: telemetry.clone(),
+        readings: spalla_history::readings::Readings::in_folder(&config.data),
+    };
+    mesh.register(monitors::PREFIX, Arc::new(MonitorService(monitors.clone())));
+    tasks.spawn("recording of readings", monitors.clone().record_readings());
+    tasks.spawn("seals and copies of readings", monitors.clone().maintain_readings());
     let executor_deps = ExecutorDeps {
         telemetry: telemetry.clone(),
         acks: hub.acks.clone(),
@@ -295,6 +307,7 @@ async fn serve(
         collector,
         history: history.clone(),
         members: members.clone(),
+        monitors: monitors.clone(),
         site_group: site_group.clone(),
         mesh: Arc::downgrade(&mesh),
     };
@@ -354,6 +367,7 @@ async fn serve(
         history_file: history.clone(),
         backups,
         devices,
+        monitors,
         webhooks: Arc::new(webhooks.with_entered_secrets(entered)),
         connections,
         remote_devices: Arc::new(crate::api::devices::remote::RemoteDevices::new(Arc::downgrade(&mesh))),

@@ -254,7 +254,11 @@ impl Draft {
     }
 
     fn name_from(&self, title: &str) -> String {
-        format!("{}{}", if self.subject == Subject::Rooms { Area::ROOM_PREFIX } else { "" }, name_of(title))
+        match self.subject {
+            Subject::Rooms => format!("{}{}", Area::ROOM_PREFIX, name_of(title)),
+            Subject::Monitors => format!("{}/{}", super::monitor::site_of(&self.form), name_of(title)),
+            _ => name_of(title),
+        }
     }
 
     async fn page(&self, client: &Client, layout: &Layout) -> Result<Response, PageError> {

@@ -3,11 +3,13 @@
 use super::field::Control::{Check, Checks, Date, Flag, Lines, Member, Number, Radio, Select, Text, Time};
 use super::field::{Choice, Field, escape};
 use super::login::Login;
+use super::monitor;
 use super::subject::Subject;
 use crate::client::{Client, ROWS_PER_REQUEST};
 use crate::error::ApiRefusal;
 use serde_json::{Value, json};
 use spalla_api::devices::list::{DeviceQuery, DeviceRow, ListDevices};
+use spalla_api::devices::monitors::ListSeries;
 use spalla_api::people::sessions::{ListRoles, RoleRow};
 use spalla_api::resources::declarations::{ListDocuments, ShowResource};
 use spalla_api::systems::connectors::{ConnectorLogin, ConnectorRow, ListConnectors};
@@ -44,6 +46,10 @@ impl Layout {
             Subject::Areas | Subject::Rooms => area(client, title()).await?,
             Subject::Parking => vec![("main", vec![title(), Field::at("/site", Select).choices("", sites(client).await?), units(form)])],
             Subject::Printers => printer(title(), sites(client).await?),
+            Subject::Monitors => {
+                let series = client.all(|after| ListSeries { query: PageQuery { limit: Some(ROWS_PER_REQUEST), after } }).await?.data;
+                monitor::sections(title(), &series, role_choices(client, "").await?)
+            }
             Subject::Roles => {
                 let allows = Field::at("/allows", Checks).choices("permission-", Verb::ALL.map(|verb| Choice::of(verb.as_str())));
                 vec![("main", vec![title(), allows, Field::at("/sites", Checks).choices("", sites(client).await?)])]
@@ -97,6 +103,7 @@ pub fn defaults(subject: Subject, example: &str) -> Value {
         (Subject::Policies, "night") => policy("opening", json!({ "quiet_hours": { "from": "22:00", "until": "06:00" } })),
         (Subject::Policies, _) => json!({ "mode": "monitor", "require": {} }),
         (Subject::Printers, _) => json!({ "width_mm": 101.6, "length_mm": 50.8 }),
+        (Subject::Monitors, _) => json!({ "for": "PT10M", "keep": { "days": 730 } }),
         (Subject::Webhooks, _) => json!({ "authentication": { "scheme": "bearer" } }),
         (Subject::SingleSignOn, _) => json!({ "enabled": true }),
         (Subject::Backups, _) => json!({ "enabled": true, "at": "02:00", "keep": 7 }),

@@ -8,6 +8,7 @@ mod draft;
 mod field;
 mod layout;
 mod login;
+mod monitor;
 mod subject;
 
 pub use draft::Draft;
@@ -54,6 +55,11 @@ pub fn routes() -> Router<Ui> {
     let mut routes = Router::new()
         .route(&Subject::SingleSignOn.address(), edit(Subject::SingleSignOn))
         .route(&Subject::Backups.address(), edit(Subject::Backups))
+        .route("/monitors/edit", edit(Subject::Monitors))
+        .route(
+            "/monitors/new",
+            get(|client, chosen| new(Subject::Monitors, client, chosen)).post(|client, typed| create(Subject::Monitors, client, typed)),
+        )
         .route("/settings/single-sign-on/test", post(test_provider))
         .route("/settings/areas/confirm", post(confirm_rule))
         .route("/settings/clients/password", post(new_password))

@@ -1,6 +1,7 @@
 //! What can be changed with a form: its kind of resource, its addresses, and how its document differs from what the form shows.
 
 use super::field::set;
+use super::monitor;
 use crate::segment;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -14,6 +15,7 @@ pub enum Subject {
     Rooms,
     Parking,
     Printers,
+    Monitors,
     Roles,
     Policies,
     Webhooks,
@@ -33,6 +35,7 @@ impl Subject {
             Self::Areas | Self::Rooms => "area",
             Self::Parking => "pool",
             Self::Printers => "printer",
+            Self::Monitors => "monitor",
             Self::Roles => "role",
             Self::Policies => "policy",
             Self::Webhooks => "webhook",
@@ -45,7 +48,7 @@ impl Subject {
     /// To save it.
     pub fn permission(self) -> Verb {
         match self {
-            Self::Areas | Self::Rooms | Self::Parking | Self::Printers => Verb::Devices,
+            Self::Areas | Self::Rooms | Self::Parking | Self::Printers | Self::Monitors => Verb::Devices,
             Self::Roles | Self::Policies => Verb::People,
             Self::Webhooks | Self::Clients | Self::Connections => Verb::Connections,
             Self::SingleSignOn | Self::Backups => Verb::Mesh,
@@ -63,7 +66,7 @@ impl Subject {
 
     /// The address of its list, or of its only form.
     pub fn address(self) -> String {
-        let folder = if self == Self::Connections { "" } else { "/settings" };
+        let folder = if matches!(self, Self::Connections | Self::Monitors) { "" } else { "/settings" };
         format!("{folder}/{}", json!(self).as_str().unwrap_or_default())
     }
 
@@ -95,6 +98,7 @@ impl Subject {
     pub fn optional_objects(self) -> &'static [&'static str] {
         match self {
             Self::Areas | Self::Rooms => &["/anti_passback"],
+            Self::Monitors => &["/keep"],
             Self::Policies => &["/require/approval", "/require/quiet_hours"],
             _ => &[],
         }
@@ -103,6 +107,9 @@ impl Subject {
     /// A declared document, as the fields of the form read it.
     pub fn unfold(self, document: Value) -> Value {
         let mut form = self.part().map(|part| document[part].clone()).unwrap_or(document);
+        if self == Self::Monitors {
+            monitor::unfold(&mut form);
+        }
         if matches!(self, Self::Connections | Self::SingleSignOn) {
             let rows =
                 form["roles"].as_object().into_iter().flatten().flat_map(|(group, roles)| {
@@ -129,6 +136,9 @@ impl Subject {
 
     /// The opposite of [`Self::unfold`], as `apply` accepts it.
     pub fn fold(self, mut form: Value, name: &str) -> Value {
+        if self == Self::Monitors {
+            monitor::fold(&mut form);
+        }
         if let Some(rows) = form["roles"].as_array() {
             let mut groups = Map::new();
             for row in rows {

@@ -1,15 +1,17 @@
 //! A single group in memory: its state, its clock and everything that its log entries produced. Every change goes through `engine::apply`.
 
 use crate::command::{Command, Entry};
+use crate::monitors::queries::LiveReadings;
 use crate::record::{InstanceStatus, Record, RecordBody};
 use crate::state::Flow;
 use crate::state::instance::Instance;
 use crate::state::interests::is_lifecycle_event;
 use crate::{ApplyOutput, State, apply};
 use spalla_shared::cloud_messages::OutboxClass;
-use spalla_shared::event::Event;
+use spalla_shared::event::{Event, TELEMETRY};
 use spalla_shared::flow::Checked;
-use spalla_shared::id::{GroupId, InstanceId};
+use spalla_shared::id::{DeviceId, GroupId, InstanceId};
+use spalla_shared::resource::monitor::Series;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -27,6 +29,8 @@ pub struct World {
     /// Events that flows emitted, in order.
     pub emitted: Vec<Event>,
     outbox_seen: u64,
+    /// The last reading of each property, as a gateway has it. It stays current until its device disconnects.
+    readings: LiveReadings,
 }
 
 /// A flow runs in a loop without ever waiting.
@@ -48,7 +52,7 @@ impl World {
         let mut state = State::new(GroupId::mesh());
         state.semantics = spalla_shared::semantics::VERSION;
         state.clock = at;
-        Self { state, at, log: Vec::new(), records: Vec::new(), emitted: Vec::new(), outbox_seen: 0 }
+        Self { state, at, log: Vec::new(), records: Vec::new(), emitted: Vec::new(), outbox_seen: 0, readings: LiveReadings::new() }
     }
 
     /// Adds settings without validating them. Those that the world has already stay.
@@ -86,8 +90,37 @@ impl World {
         let entry = Entry { index: self.state.applied.saturating_add(1), at: self.at, command };
         let applied = apply(&mut self.state, &entry);
         self.collect_outputs(&entry, &applied);
+        let device = self.record_reading(&entry.command);
         self.log.push(entry);
+        if let Some(device) = device {
+            self.report_readings(&device);
+        }
         applied
+    }
+
+    /// Returns the device whose readings the command changes.
+    fn record_reading(&mut self, command: &Command) -> Option<DeviceId> {
+        match command {
+            Command::Event { event, .. } => {
+                let series = Series { device: event.source_device()?, property: event.kind.strip_prefix(TELEMETRY)?.into() };
+                self.readings.insert(series.clone(), event.data.get("value").cloned().unwrap_or_default());
+                Some(series.device)
+            }
+            Command::DeviceConnection { device, online: false, .. } => {
+                self.readings.retain(|series, _| series.device != *device);
+                Some(device.clone())
+            }
+            _ => None,
+        }
+    }
+
+    /// Does what a gateway does for the monitors that name the device. The others wait, so that a scenario need not play all sensors.
+    fn report_readings(&mut self, device: &DeviceId) {
+        let concerned = self.state.all_monitors().filter(|monitor| monitor.when.iter().any(|row| row.device == *device));
+        let reports: Vec<_> = concerned.filter_map(|monitor| self.state.monitor_report(monitor, &self.readings, self.at)).collect();
+        if !reports.is_empty() {
+            self.apply(Command::ReportReadings { reports });
+        }
     }
 
     fn collect_outputs(&mut self, entry: &Entry, applied: &ApplyOutput) {

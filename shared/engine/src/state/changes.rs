@@ -58,6 +58,7 @@ impl Topic {
             AuditCategory::Change => &[Self::WorkItems, Self::Resources],
             AuditCategory::Device | AuditCategory::Gateway | AuditCategory::Lockdown | AuditCategory::Release => &[Self::Devices],
             AuditCategory::Area | AuditCategory::Site | AuditCategory::Access => &[Self::Areas],
+            AuditCategory::Monitor => &[Self::Devices],
             AuditCategory::Muster => &[Self::Muster],
             AuditCategory::Entry => &[Self::Entries],
             _ => &[],

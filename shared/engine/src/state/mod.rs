@@ -39,6 +39,7 @@ pub mod journey;
 pub mod ledger;
 pub mod lineage;
 mod listener_index;
+pub mod monitor;
 pub mod muster;
 mod organisation;
 pub mod outbox;
@@ -98,6 +99,7 @@ use interests::{Interests, RemoteFlow};
 use interlock::InterlockState;
 use journey::Awaited;
 use ledger::Ledger;
+use monitor::MonitorState;
 use muster::RollCall;
 use outbox::Outbox;
 use pending_change::PendingChange;
@@ -120,7 +122,7 @@ use spalla_shared::flow::plan::{FlowKey, Plan};
 use spalla_shared::id::{
     AreaName, CredentialId, DeviceId, EffectId, GrantId, GroupId, InstanceId, NodeId, PersonId, RoleName, SiteId, WorkItemId,
 };
-use spalla_shared::resource::{Area, Client, FlowSettings, Organisation, Policy, Printer, Role, Site};
+use spalla_shared::resource::{Area, Client, FlowSettings, Monitor, Organisation, Policy, Printer, Role, Site};
 use spalla_shared::semantics;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -311,6 +313,12 @@ pub struct State {
     /// By device and property.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub watched_readings: BTreeMap<DeviceId, BTreeMap<Arc<str>, WatchedReading>>,
+    /// By name.
+    #[serde(default, skip_serializing_if = "SharedMap::is_empty")]
+    pub monitors: SharedMap<Arc<str>, Monitor>,
+    /// By the name of the monitor. Used in site groups only.
+    #[serde(default, skip_serializing_if = "SharedMap::is_empty")]
+    pub monitor_states: SharedMap<Arc<str>, MonitorState>,
     /// Tokens that yielded, in order: (instance, token).
     pub ready: Vec<(InstanceId, u32)>,
     /// Listening tokens by event type (`""`: any type): (instance, token, subscription).
@@ -509,6 +517,8 @@ impl State {
             door_control: DoorControlState::default(),
             ledgers: BTreeMap::new(),
             watched_readings: BTreeMap::new(),
+            monitors: SharedMap::new(),
+            monitor_states: SharedMap::new(),
             ready: Vec::new(),
             listeners: BTreeMap::new(),
             partial_matches: BTreeMap::new(),

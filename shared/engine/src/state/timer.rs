@@ -40,6 +40,10 @@ pub enum TimerKind {
     },
     /// A state that a flow wants to last has lasted, unless it has ended.
     ReadingLasted(Box<WatchedCondition>),
+    /// A condition or a silence may have lasted for long enough, or an excursion may have no one who deals with it.
+    MonitorDue {
+        monitor: Arc<str>,
+    },
     /// The end of the retention period of a visit.
     VisitRemoval {
         instance: InstanceId,

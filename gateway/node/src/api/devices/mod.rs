@@ -11,6 +11,7 @@ mod drivers;
 pub mod floors;
 pub mod installation;
 pub mod list;
+mod monitors;
 pub mod proposals;
 pub mod reachability;
 pub mod remote;
@@ -32,6 +33,7 @@ pub fn routes() -> Routes {
         .merge(floors::routes())
         .merge(installation::routes())
         .merge(list::routes())
+        .merge(monitors::routes())
         .merge(proposals::routes())
         .merge(sites::routes())
         .merge(watch::routes())

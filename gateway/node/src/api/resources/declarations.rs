@@ -19,9 +19,10 @@ use spalla_engine::declare::kinds::permission_to_read;
 use spalla_shared::resource::{Resource, ResourceKey, ResourceKind};
 
 /// The kinds that a mesh has few of, unlike people and devices.
-const LISTED_KINDS: [&str; 15] = [
+const LISTED_KINDS: [&str; 16] = [
     "area",
     "pool",
+    "monitor",
     "printer",
     "register",
     "role",

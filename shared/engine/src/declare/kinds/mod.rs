@@ -23,6 +23,7 @@ mod device_control;
 mod device_wiring;
 pub(super) mod flow;
 mod holiday_calendar;
+mod monitor;
 mod organisation;
 mod person;
 mod policy;
@@ -65,6 +66,7 @@ macro_rules! with_kind {
         with_kind!(@match $kind, $type, $body,
             Profile => device::Profile,
             Device => resource::Device,
+            Monitor => resource::Monitor,
             Pool => resource::Pool,
             Area => resource::Area,
             Person => resource::Person,
@@ -103,6 +105,7 @@ pub(crate) fn deployable(resource: &Resource) -> &dyn Deployable {
         Resource::Flow(flow) => flow,
         Resource::Profile(profile) => profile,
         Resource::Device(device) => device,
+        Resource::Monitor(monitor) => monitor,
         Resource::Pool(pool) => pool,
         Resource::Area(area) => area,
         Resource::Person(person) => person,

@@ -54,6 +54,12 @@ fn sample(kind: ResourceKind) -> Sample {
             user: Some(flow!("{ call: resource.allocate, with: { pool: parking, holder: x } }")),
             sites: none,
         },
+        ResourceKind::Monitor => Sample {
+            needs: &[PROFILE, DEVICE],
+            text: "{ kind: monitor, name: hq/ajar, when: [ { device: hq/door, property: open, is: equal, value: true } ], for: PT5M }",
+            user: None,
+            sites: own,
+        },
         ResourceKind::Area => Sample {
             needs: &[PROFILE, DEVICE],
             text: AREA,

@@ -91,6 +91,11 @@ impl Interpreter<'_, '_> {
             // A start that a caller asks for is rejected, and must change nothing.
             if new.by == Actor::system() && new.parent.is_none() {
                 self.host.start_repeated(self.context, &running);
+                // An alarm is counted on its work item instead.
+                if self.context.state.rules().records_dropped_starts() && !plan.effects.alarm {
+                    let data = Value::object([("flow", Value::from(new.flow.to_string()))]);
+                    self.context.audit(Actor::system(), AuditAction::InstanceStartDropped, running.as_str(), data);
+                }
             }
             return Err(Rejection::new("conflict", format!("{} is already running for `{key}`: instance {running}", new.flow)));
         }

@@ -29,6 +29,11 @@ impl Rules {
         self.0 >= 4
     }
 
+    /// A start that `spalla/singleton` drops is in the audit trail. Before, only a repeated alarm left a trace.
+    pub fn records_dropped_starts(self) -> bool {
+        self.0 >= 4
+    }
+
     /// An event of a device that arrives late starts the flows with the effect `alarm`. Before, it started no flow.
     pub fn raises_late_alarms(self) -> bool {
         self.0 >= 4

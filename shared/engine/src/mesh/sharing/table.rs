@@ -130,6 +130,7 @@ table! {
         connections, rotas;
     Mesh [Way::Copy(Subject::Declarations), Way::Copy(Subject::Lease)]: mesh_mirror;
     Mesh [Way::Copy(Subject::Declarations)]: registers;
+    Mesh [Way::Copy(Subject::Declarations)]: monitors;
     Mesh [Way::Copy(Subject::Erasures)]: erasures;
     // The building queues the whole visit after each change, and the mesh group queues requests.
     Site [Way::Queue, Way::Copy(Subject::LostVisits)]: visits, lost_visits;
@@ -148,6 +149,7 @@ table! {
     Mesh []: declined_versions;
     // Whether the mesh group evacuates the building is reported by a task of its own, because a release must wait for no other transfer.
     Site []: door_modes;
+    Site []: monitor_states;
     Site []: incarnation, switch_point, door_control, ledgers;
     // Gateways read them in their replicas of the site groups, and exchange the closed ones.
     Site []: entries;
