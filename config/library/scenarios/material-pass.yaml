@@ -111,4 +111,4 @@ when:
   - wait: P8D
 expect:
   entry: { stage: Out, late: true, values: { outstanding: One gear motor, recipient: Motor Works } }
-  workItems: [ { text: Take back from anna@example.com. One gear motor }, { data: { about: late } } ]
+  workItems: [ { text: Take back from anna@example.com. One gear motor (M1) }, { data: { about: late } } ]

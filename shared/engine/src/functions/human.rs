@@ -27,7 +27,7 @@ const ESCALATE_AFTER_DEFAULT_MS: u64 = 15 * 60_000;
 const STAND_IN: &str = "role:operator";
 
 pub fn approval(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
-    let question = with.text("question")?;
+    let question = naming_entry(context, caller, with.text("question")?);
     let mut choices = with.texts("choices")?;
     if choices.is_empty() {
         choices = vec!["approve".into(), "reject".into()];
@@ -40,7 +40,7 @@ pub fn approval(context: &mut ApplyContext, owner: Owner, caller: &Caller, with:
 }
 
 pub fn task(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
-    let title = with.text("title")?;
+    let title = naming_entry(context, caller, with.text("title")?);
     let checklist = with.texts("checklist")?;
     if checklist.len() > human_form::LINES_MAX {
         return Err(invalid_argument("checklist", &format!("has more than {} lines", human_form::LINES_MAX)));
@@ -50,6 +50,14 @@ pub fn task(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arg
         return Err(invalid_argument("form", "must be a JSON Schema, or an object of field names and types"));
     }
     create_work_item(context, owner, caller, with, WorkItemKind::Task { title, checklist, form })
+}
+
+/// Many entries wait at the same task, and lists and messages must tell them apart.
+fn naming_entry(context: &ApplyContext, caller: &Caller, text: Arc<str>) -> Arc<str> {
+    match context.state.entry_of_instance(&caller.instance) {
+        Some((_, entry)) if !text.contains(&*entry.label) => format!("{text} ({})", entry.label).into(),
+        _ => text,
+    }
 }
 
 fn create_work_item(

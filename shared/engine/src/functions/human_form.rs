@@ -46,8 +46,9 @@ pub(super) fn read(context: &ApplyContext, caller: &Caller, with: Arguments, ite
 }
 
 fn fields(context: &ApplyContext, caller: &Caller, with: Arguments, argument: &str) -> Result<Vec<FormField>, Problem> {
-    let resolve =
-        |written| resolve(context, caller, written).map_err(|why| invalid_argument(argument, &format!("has a wrong field: {why}")));
+    let resolve = |written| {
+        resolve(context, caller, written, argument).map_err(|why| invalid_argument(argument, &format!("has a wrong field: {why}")))
+    };
     let resolved = list(with, argument, field::FIELD_COUNT_MAX)?.iter().map(resolve).collect::<Result<Vec<_>, _>>()?;
     let declared: Vec<_> = resolved.iter().map(|resolved| resolved.field.clone()).collect();
     match field::check(&declared).first() {
@@ -56,9 +57,14 @@ fn fields(context: &ApplyContext, caller: &Caller, with: Arguments, argument: &s
     }
 }
 
-/// One entry of `show` or `ask`.
-fn resolve(_context: &ApplyContext, _caller: &Caller, written: &Value) -> Result<FormField, String> {
-    FormField::read(written)
+/// One item of `show` or `ask`: a field, or the name of one in the register of the flow.
+fn resolve(context: &ApplyContext, caller: &Caller, written: &Value, argument: &str) -> Result<FormField, String> {
+    let Some((name, entry)) = written.as_str().zip(context.state.open_entry(&caller.instance)) else { return FormField::read(written) };
+    let field = context.state.registers.get(&entry.register).and_then(|register| register.field(name));
+    let field = field.ok_or_else(|| format!("the register `{}` has no field `{name}`", entry.register))?.clone();
+    // A step that is repeated needs a new photo or signature.
+    let is_asked_anew = argument == "ask" && field.kind.is_attachment();
+    Ok(FormField { value: if is_asked_anew { Value::Null } else { entry.value(name).clone() }, field })
 }
 
 /// A value from another system that does not fit its type is shown as text, and does not stop the work.

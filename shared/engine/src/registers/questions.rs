@@ -1,7 +1,7 @@
 //! Asks a person which entry an observation is about, and passes it to that entry.
 
 use super::waiting;
-use crate::command::WorkItemAction;
+use crate::command::{Answer, WorkItemAction};
 use crate::core::context::ApplyContext;
 use crate::core::{fallback_recipient, trace, work_items};
 use crate::flows::interpreter::{Interpreter, NewInstance};
@@ -107,7 +107,11 @@ fn withdraw_answered(context: &mut ApplyContext, id: &InstanceId, observed: &Que
 }
 
 pub(crate) fn work_item_answered(interpreter: &mut Interpreter, item: &WorkItemId, action: &WorkItemAction, by: &Actor) {
-    let (WorkItemAction::Choose { choice, .. } | WorkItemAction::ChooseByLink { choice, .. }) = action else { return };
+    let choice = match action {
+        WorkItemAction::Choose { choice, .. } | WorkItemAction::ChooseByLink { choice, .. } => choice,
+        WorkItemAction::Answer(Answer { choice: Some(choice), .. }) => choice,
+        _ => return,
+    };
     if interpreter.context.state.work_items.contains_key(item) {
         return;
     }

@@ -130,9 +130,7 @@ impl Harness {
     }
 }
 
+/// Without the label of its entry.
 fn title(item: &WorkItem) -> String {
-    match &item.kind {
-        WorkItemKind::Approval { question, .. } => question.to_string(),
-        WorkItemKind::Task { title, .. } => title.to_string(),
-    }
+    item.title().split(" (").next().unwrap().to_owned()
 }

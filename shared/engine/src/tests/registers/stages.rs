@@ -61,6 +61,17 @@ fn running_entries_take_a_new_version_at_their_next_stage() {
 }
 
 #[test]
+fn a_work_item_names_its_entry_shows_its_fields_and_saves_its_answers() {
+    let ask = "ask: { call: human.task, with: { to: 'role:stores', title: Weigh, show: [ order ], ask: [ gross ] } }";
+    let mut yard = yard(&[ask, &step("Next")]);
+    let id = yard.start(r#"{"plate": "A 1", "order": "P1"}"#);
+    let item = yard.state.work_items.values().next().unwrap();
+    assert_eq!((&**item.title(), item.form.show[0].value.as_str()), ("Weigh (A 1)", Some("P1")));
+    yard.complete("Weigh", r#"{"gross": "1.234,5 kg"}"#);
+    assert_eq!(yard.entry(&id).value("gross").as_f64(), Some(1234.5));
+}
+
+#[test]
 fn values_that_do_not_fit_start_nothing_and_change_nothing() {
     let mut yard = yard(&[&step("One")]);
     let id = yard.start(r#"{"plate": "A 1", "back": "31.12.2030", "site": "hq"}"#);
