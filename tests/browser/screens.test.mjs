@@ -30,6 +30,7 @@ const SCREENS = {
     "/buildings", "/setup", "/setup/organisation", "/setup/mail", "/setup/rules", "/setup/visitors", "/setup/buildings/new", "/setup/tablet", "/setup/fire", "/my-work?all=yes", "/watch-list", "/people", "/people/anna%40example.com", "/people/import", "/connections", "/connections/new", "/connections/new?connector=roundup",
     "/settings", "/settings/organisation", "/settings/mail", "/settings/buildings/hq", "/settings/rooms", "/settings/areas/new", "/settings/parking/new", "/settings/printers/new", "/monitors", "/monitors/new", "/settings/roles/new", "/settings/policies/new", "/settings/single-sign-on", "/settings/backups", "/settings?edit=site%2Fhq",
     "/access/rules/mornings", "/access/schedules/mornings", "/access/groups/cleaners", "/access/holidays/closed", "/doors/hq/lock-orion/control", "/settings/tokens",
+    "/duty", "/duty/new", "/duty/rotas/host",
     "/access/systems/stairs", "/access/systems/stairs/levels", "/machine", "/help", "/help/devices", "/help/errors", "/help/reference/commands", "/style",
   ],
 };

@@ -225,7 +225,7 @@ test("an employee asks for a material pass and a contractor's access, and a guar
   await send(gail, "Send the request");
   const tour = gail.url();
   await gail.follow("Answer now");
-  for (const item of ["radio and torch work", "keys taken"]) await gail.getByLabel(item).check();
+  for (const item of ["radio and torch work", "keys taken"]) await gail.getByRole("group", { name: item }).getByLabel("OK", { exact: true }).check();
   await send(gail, "Done");
   await gail.goto(tour);
   await gail.shows("The guard walks to the next checkpoint.");

@@ -44,7 +44,7 @@ export async function twilioService() {
     if (request.headers.authorization !== `Basic ${btoa(`${ACCOUNT}:${TOKEN}`)}`) return answer(401, { code: 20003 });
     if (request.method === "GET") return answer(200, { messages: [] });
     const form = new URLSearchParams(await text(request));
-    messages.push({ to: form.get("To"), body: form.get("Body") });
+    messages.push({ to: form.get("To"), body: form.get("Body") ?? form.get("Twiml") });
     return answer(201, { sid: `SM${"1".repeat(32)}`, status: "queued" });
   });
   const next = async (pattern) => {
