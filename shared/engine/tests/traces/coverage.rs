@@ -133,7 +133,10 @@ fn measure_entry(state: &mut State, entry: &Entry, coverage: &mut Coverage) {
                 let called = if &*task.event == "called" { text("function") } else { "" };
                 details.push(format!("task {} {called} {problem}", task.event));
             }
-            RecordBody::InstanceStarted { .. } | RecordBody::InstanceEnded { .. } | RecordBody::VisitsEnded { .. } => {}
+            RecordBody::InstanceStarted { .. }
+            | RecordBody::InstanceEnded { .. }
+            | RecordBody::VisitsEnded { .. }
+            | RecordBody::EntryClosed { .. } => {}
         }
     }
     if state.semantics == VERSION {

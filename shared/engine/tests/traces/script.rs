@@ -329,6 +329,7 @@ impl Trace {
                 }
                 RecordBody::Task(task) => format!("task {} {} {}", task.event, task.reference, task.data),
                 RecordBody::VisitsEnded { lines, .. } => format!("{} visits leave the state", lines.len()),
+                RecordBody::EntryClosed { id, .. } => format!("entry {id} leaves the state"),
             };
             writeln!(text, ">   {line}").unwrap();
         }
