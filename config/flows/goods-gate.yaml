@@ -5,7 +5,7 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: goods-gate
-  version: '2.1.0'
+  version: '2.2.0'
   title: Delivery vehicle at the goods gate
   summary: A lorry without an announcement is looked up, weighed and unloaded, and its goods are booked.
   metadata:
@@ -147,6 +147,8 @@ do:
                   with:
                     type: spalla.device.weight-stable
                     subject: ${ $settings.scale }
+                    # Not a second reading of the full lorry.
+                    time: ${ . >= $task.startedAt.iso8601 }
                   correlate:
                     plate: { from: .data.plate, expect: $context.plate }
             timeout: { after: { hours: 2 } }

@@ -250,3 +250,21 @@ expect:
   error: delivery-failed
   called: [ { function: http, task: book }, { function: notify.send, with: { template: delivery-stuck } } ]
   released: true
+---
+scenario: The full lorry rolls on the weighbridge, and that is not its empty weight
+given:
+  resources: [ ../flows, ../profiles, ../three-buildings/devices.yaml, ../three-buildings/flow-settings.yaml, ../pools.yaml, ../people.yaml, ../areas.yaml ]
+  responses:
+    - { function: http, task: askFleet, response: { known: true } }
+    - { function: http, task: askErp, response: { number: '4711', expectedKg: 10000 } }
+    - { function: http, task: book, response: { ok: true } }
+when:
+  - event: { type: spalla.device.plate-seen, source: /sites/plant/devices/goods-camera, data: { plate: B-L 7 } }
+  - expect: { at: [ weighIn ], leases: { goods-docks: [ D1 ] }, deviceCommands: [ plant/goods-barrier-in open ] }
+  - event: { type: spalla.device.weight-stable, source: /sites/plant/devices/weighbridge, data: { plate: B-L 7, kg: 18000 } }
+  - event: { type: spalla.device.weight-stable, source: /sites/plant/devices/weighbridge, data: { plate: B-L 7, kg: 18020 } }
+  - wait: PT1M
+  - person: { who: sam@example.com, complete: {}, task: unload }
+expect:
+  at: [ weighOut ]
+  notCalled: [ { function: http, task: book } ]

@@ -5,7 +5,7 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: delivery
-  version: '2.1.0'
+  version: '2.2.0'
   title: Announced delivery
   summary: An announced lorry is recognised at the gate, gets a dock, and is unloaded.
   metadata:
@@ -39,6 +39,9 @@ do:
   - remember:
       set: ${ . }
       export: { as: . }
+  # The gate opens no earlier than an hour before the booked time.
+  - untilDue:
+      wait: ${ "PT" + ([0, (($context.from | fromdate) - 3600 - $task.startedAt.epoch.seconds)] | max | floor | tostring) + "S" }
   - arrival:
       metadata: { spalla/milestone: { title: Arrival, next: The lorry is expected at the gate. } }
       fork:
@@ -48,7 +51,7 @@ do:
               listen:
                 to:
                   one:
-                    with: { type: spalla.device.plate-seen, subject: '${ $settings.camera }' }
+                    with: { type: spalla.device.plate-seen, subject: '${ $settings.camera }', time: '${ . >= $task.startedAt.iso8601 }' }
                     correlate: { plate: { from: .data.plate, expect: $context.plate } }
               output: { as: '{ choice: "it is here" }' }
           - notSeen:

@@ -129,3 +129,14 @@ when:
 expect:
   at: [ allocate ]
   status: running
+---
+scenario: A booking for tomorrow does not open the gate today
+given:
+  resources: [ ../flows/delivery.yaml, ../settings/delivery.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  site: plant
+when:
+  - start: { flow: delivery, input: { delivery: L1, supplier: Acme, plate: B-L 7, driver: '+49 1', from: '2026-11-24T10:00:00Z', until: '2026-11-24T12:00:00Z' } }
+  - event: { type: spalla.device.plate-seen, source: /sites/plant/devices/goods-camera, data: { plate: B-L 7 } }
+expect:
+  deviceCommands: []
+  at: [ untilDue ]
