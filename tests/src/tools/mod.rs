@@ -9,6 +9,7 @@ mod conversion;
 pub mod decade;
 mod doors;
 mod endurance;
+mod entries;
 mod failover;
 mod fleet;
 mod freeze;
@@ -40,6 +41,7 @@ enum Tool {
     Decade(decade::Args),
     Doors(doors::Args),
     Endurance(endurance::Args),
+    Entries(entries::Args),
     Failover(failover::Args),
     Fleet(fleet::Args),
     Freeze(freeze::Args),
@@ -71,6 +73,7 @@ pub fn run() -> Option<ExitCode> {
         Tool::Decade(args) => block_on(decade::run(args, report)),
         Tool::Doors(args) => block_on_one_thread(doors::run(args, report)),
         Tool::Endurance(args) => block_on(endurance::run(args, report)),
+        Tool::Entries(args) => block_on(entries::run(args, report)),
         Tool::Failover(args) => block_on(failover::run(args, report)),
         Tool::Fleet(args) => block_on(fleet::run(args, report)),
         Tool::Freeze(args) => return Some(freeze::run(args)),

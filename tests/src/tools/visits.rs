@@ -96,7 +96,7 @@ async fn restart(mesh: &mut Mesh) -> (u64, f64) {
 }
 
 /// Medians, by name.
-async fn times(node: &Node, paths: &[(&str, String)]) -> Value {
+pub(super) async fn times(node: &Node, paths: &[(&str, String)]) -> Value {
     let mut medians = json!({});
     for (name, path) in paths {
         let mut times = Vec::new();
