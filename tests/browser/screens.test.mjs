@@ -21,7 +21,7 @@ const SCREENS = {
   tablet: ["/kiosk", "/kiosk?step=register", "/kiosk?step=delivery", "/kiosk/welcome?step=photo", "/kiosk/welcome?agreement", "/kiosk/welcome?waiting", "/kiosk/welcome?pass", "/kiosk?step=out", "/kiosk?step=gone"],
   visitor: ["/guest/GUEST", "/a/APPROVAL"],
   anna: ["/visits", "/requests", "/requests/new?flow=spalla%2Fmaterial-pass", "/requests/new?flow=spalla%2Fgroup-visit", "/account", "/login"],
-  gus: ["/doors?site=hq", "/doors?site=plant", "/doors/plant/turnstile-1", "/alarms?site=plant", "/alarms/ALARM?site=plant", "/muster", "/muster/hq/message", "/muster/hq/reports", "/blocks", "/doors/lockdown?site=hq", "/doors/hq/lock-orion/hold"],
+  gus: ["/doors?site=hq", "/doors?site=plant", "/doors/plant/turnstile-1", "/alarms?site=plant", "/alarms/ALARM?site=plant", "/pools", "/pools/goods-docks", "/muster", "/muster/hq/message", "/muster/hq/reports", "/blocks", "/doors/lockdown?site=hq", "/doors/hq/lock-orion/hold"],
   otto: ["/audit", "/reports", "/access", "/access/passages"],
   ada: ["/flows", "/flows/new", "/flows/library", "/flows/settings/spalla/visitor", "/flows/edit", "/flows/edit?flow=spalla%2Fvisitor%3A2.0.0", "/flows/start?flow=spalla%2Fvisitor", "/flows/instances", "/flows/instances/RUN"],
   emil: ["/devices", "/devices/hq/temperature-1", "/devices/hq/lock-orion/edit", "/devices/new", "/doors/new", "/floors/hq"],

@@ -30,11 +30,12 @@ const SPOTS: usize = 3;
 
 pub fn deploy(nodes: &[NodeId]) -> Command {
     let checked = flow::check(FLOW).expect("the flow of the simulation");
-    let units = (1..=SPOTS).map(|spot| Unit { name: format!("spot-{spot}").into(), attributes: Default::default() }).collect();
+    let units =
+        (1..=SPOTS).map(|spot| Unit { name: format!("spot-{spot}").into(), attributes: Default::default(), capacity: None }).collect();
     let mut resources = vec![
         Resource::Profile(door()),
         Resource::Flow(FlowDocument::new(checked.document)),
-        Resource::Pool(Pool { name: "spots".into(), title: None, site: None, units }),
+        Resource::Pool(Pool { name: "spots".into(), title: None, site: None, schedule: None, units }),
     ];
     resources.extend(nodes.iter().map(|node| Resource::Device(Device { profile: "door".into(), ..Device::new(device(*node)) })));
     spalla_engine::declare::validation::deploy(&State::new(GroupId::mesh()), resources, Actor::system()).expect("valid resources")

@@ -65,6 +65,7 @@ mod people_import;
 mod people_invitations;
 mod person_roles;
 mod person_suggestions;
+mod pools;
 mod problem_list;
 mod problems;
 mod qr;
@@ -168,6 +169,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(people::routes())
         .merge(people_import::routes())
         .merge(people_invitations::routes())
+        .merge(pools::routes())
         .merge(requests::routes())
         .merge(resource_forms::routes())
         .merge(rotas::routes())

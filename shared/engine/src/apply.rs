@@ -266,6 +266,7 @@ fn fire_timer(interpreter: &mut Interpreter, timer: Timer) {
         TimerKind::EffectDeadline { effect } => effect_lifecycle::handle_deadline(interpreter.context, effect),
         TimerKind::Schedule { flow } => interpreter.fire_schedule(*flow, timer.due),
         TimerKind::GrantExpiry { grant } => credentials::handle_grant_end(interpreter.context, &grant),
+        TimerKind::PoolReview { pool } => crate::flows::pool::handle_due(interpreter.context, &pool),
         TimerKind::VisitRemoval { instance } => visits::register::handle_removal(interpreter.context, &instance),
         TimerKind::VisitDue { visit } => visits::clock::handle_due(interpreter.context, &visit),
         TimerKind::EntryDue { entry } => registers::clock::review(interpreter.context, &entry),

@@ -111,8 +111,9 @@ fn initial_state() -> &'static State {
     static INITIAL: OnceLock<State> = OnceLock::new();
     INITIAL.get_or_init(|| {
         let mut state = State::new(GroupId::mesh());
-        let unit = |name: &str| Unit { name: name.into(), attributes: Default::default() };
-        let pool = Resource::Pool(Pool { name: "spots".into(), title: None, site: None, units: vec![unit("a"), unit("b")] });
+        let unit = |name: &str| Unit { name: name.into(), attributes: Default::default(), capacity: None };
+        let pool =
+            Resource::Pool(Pool { name: "spots".into(), title: None, site: None, schedule: None, units: vec![unit("a"), unit("b")] });
         let resources = vec![document(FLOW), document(CHILD), pool];
         let up = Command::NodeUp { node: NodeId(1), site: "hq".into(), boot: 1, version: "1".into(), api: None };
         for (index, command) in (1..).zip([up, deploy(&state, resources, Actor::system())]) {
@@ -214,7 +215,11 @@ fn command(state: &State, what: u8, first: u8, second: u8) -> Option<Command> {
         53 => deploy(state, vec![document(LATER)], by),
         54 => deploy(state, vec![document(CHILD), document(CHILD)], by),
         55 => deploy(state, vec![Resource::Flow(FlowDocument::new(value(first, second)))], by),
-        56 => deploy(state, vec![Resource::Pool(Pool { name: "spots".into(), title: None, site: None, units: Vec::new() })], by),
+        56 => deploy(
+            state,
+            vec![Resource::Pool(Pool { name: "spots".into(), title: None, site: None, schedule: None, units: Vec::new() })],
+            by,
+        ),
         57 => Command::VisitorLeft { instance: instance(), by },
         _ => Command::TimersDue,
     })

@@ -27,6 +27,8 @@ const RESOURCES: &str = "
 ---
 { kind: pool, name: lockers, units: [ { name: one }, { name: two } ] }
 ---
+{ kind: pool, name: docks, title: Xyzzy docks, site: plant, units: [ { name: one } ] }
+---
 { kind: access-rule, name: vault-staff, title: Xyzzy staff, people: [ anna ], areas: [ vault ] }
 ---
 { kind: access-rule, name: all-staff, people: [ anna ], doors: [ hq/gate, plant/gate ], areas: [ vault ] }

@@ -19,6 +19,7 @@ mod mail;
 mod monitors;
 mod own_building;
 mod people;
+mod pools;
 mod records;
 mod requests;
 mod roles;

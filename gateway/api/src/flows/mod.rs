@@ -6,6 +6,7 @@ pub mod group_selection;
 pub mod instance_start;
 pub mod instance_trace;
 pub mod instances;
+pub mod pools;
 pub mod requests;
 pub mod scenarios;
 pub mod settings;
@@ -21,6 +22,7 @@ pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[
     instance_start::ENDPOINTS,
     instance_trace::ENDPOINTS,
     instances::ENDPOINTS,
+    pools::ENDPOINTS,
     requests::ENDPOINTS,
     scenarios::ENDPOINTS,
     settings::ENDPOINTS,

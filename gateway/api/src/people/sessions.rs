@@ -136,6 +136,9 @@ pub struct Caller {
     pub brand: Brand,
     #[serde(default)]
     pub has_mail_server: bool,
+    /// The caller sees a pool.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_pools: bool,
     pub organisation: String,
     pub mesh: String,
     /// The site of this gateway.

@@ -44,7 +44,7 @@ impl Layout {
         let (mut login, mut connector) = (None, None);
         let sections = match subject {
             Subject::Areas | Subject::Rooms => area(client, title()).await?,
-            Subject::Parking => vec![("main", vec![title(), Field::at("/site", Select).choices("", sites(client).await?), units(form)])],
+            Subject::Parking => pool(client, title(), form).await?,
             Subject::Printers => printer(title(), sites(client).await?),
             Subject::Monitors => {
                 let series = client.all(|after| ListSeries { query: PageQuery { limit: Some(ROWS_PER_REQUEST), after } }).await?.data;
@@ -121,6 +121,14 @@ async fn area(client: &Client, title: Field) -> Result<Vec<(&'static str, Vec<Fi
     Ok(vec![("main", vec![title, Field::at("/doors", Checks).choices("", door_choices(client).await?).required()]), ("more", rules)])
 }
 
+async fn pool(client: &Client, title: Field, form: &Value) -> Result<Vec<(&'static str, Vec<Field>)>, ApiRefusal> {
+    // People who see only some buildings get none.
+    let schedules = documents(client, "schedule").await.unwrap_or_default();
+    let schedules = schedules.iter().map(|schedule| Choice::titled(schedule["name"].clone(), shown_title(schedule)));
+    let site = Field::at("/site", Select).choices("", sites(client).await?);
+    Ok(vec![("main", vec![title, site, Field::at("/schedule", Select).choices("", schedules), units(form)])])
+}
+
 /// A column for each attribute that has the same simple type in all units.
 fn units(form: &Value) -> Field {
     let mut attributes = BTreeMap::new();
@@ -137,7 +145,8 @@ fn units(form: &Value) -> Field {
         let other = || Some(Field::new(format!("attribute-{key}"), &pointer, control?).labelled(sentence_case(key)));
         if ["ev", "seats", "covered"].contains(&key) { Some(Field::at(&pointer, control?)) } else { other() }
     });
-    Field::table("/units", [Field::new("unit", "/name", Text)].into_iter().chain(columns.take(ATTRIBUTES_MAX)).collect()).required()
+    let own = [Field::new("unit", "/name", Text), Field::at("/capacity", Number)];
+    Field::table("/units", own.into_iter().chain(columns.take(ATTRIBUTES_MAX)).collect()).required()
 }
 
 async fn policy(client: &Client, title: Field) -> Result<Vec<(&'static str, Vec<Field>)>, ApiRefusal> {

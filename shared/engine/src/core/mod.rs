@@ -13,6 +13,7 @@ pub mod local_time;
 pub mod log_offset;
 pub mod permission;
 pub mod relay;
+pub mod schedules;
 pub mod semantics;
 pub(crate) mod standing;
 pub mod trace;

@@ -13,4 +13,3 @@ pub mod passage;
 pub mod presence;
 mod queries;
 pub mod rules;
-pub mod schedules;

@@ -14,8 +14,8 @@ pub mod unserved;
 pub(crate) mod view;
 pub(crate) mod widening;
 
-use super::schedules::Hours;
 use crate::core::local_time;
+use crate::core::schedules::Hours;
 use crate::state::State;
 use crate::state::access_rules::RuleIndex;
 use spalla_shared::id::{DeviceId, PersonId};

@@ -4,7 +4,7 @@ use super::setup::OTHER_HOLDER;
 use crate::State;
 use crate::core::permission;
 use crate::state::effect::{Effect, Executor};
-use crate::state::pool::Lease;
+use crate::state::pool::PoolState;
 use crate::state::work_item::WorkItem;
 use spalla_shared::id::{NodeId, WorkItemId};
 use spalla_shared::recipient;
@@ -14,10 +14,10 @@ use std::sync::Arc;
 
 /// Units that instances hold, by pool. Pools without held units are omitted.
 pub fn held_units(state: &State) -> BTreeMap<Arc<str>, Vec<Arc<str>>> {
-    let of_instances = |leases: &BTreeMap<Arc<str>, Lease>| -> Vec<Arc<str>> {
-        leases.iter().filter(|(_, lease)| *lease.holder != *OTHER_HOLDER).map(|(unit, _)| unit.clone()).collect()
+    let of_instances = |pool: &PoolState| -> Vec<Arc<str>> {
+        pool.held().filter(|(_, lease)| *lease.holder != *OTHER_HOLDER).map(|(unit, _)| unit.into()).collect()
     };
-    let all = state.pools.iter().map(|(name, pool)| (name.clone(), of_instances(&pool.leases)));
+    let all = state.pools.iter().map(|(name, pool)| (name.clone(), of_instances(pool)));
     all.filter(|(_, units)| !units.is_empty()).collect()
 }
 

@@ -90,11 +90,13 @@ pub fn occupy_units(world: &mut World, pool: &str, units: Option<&[Arc<str>]>) -
     let state = world.state.pools.get_mut(pool).ok_or_else(|| format!("there is no pool `{pool}`"))?;
     let known: Vec<Arc<str>> = state.pool.units.iter().map(|unit| unit.name.clone()).collect();
     for unit in units.unwrap_or(&known) {
-        if !known.contains(unit) {
+        let Some(places) = state.pool.units.iter().find(|known| known.name == *unit).map(|known| known.places()) else {
             return Err(format!("pool `{pool}` has no unit `{unit}`"));
+        };
+        for place in 0..places {
+            let id = if place == 0 { format!("taken-{unit}") } else { format!("taken-{unit}-{place}") };
+            state.insert(unit, Lease { id: id.into(), holder: OTHER_HOLDER.into(), owner: Owner::Detached, since, booking: None });
         }
-        let lease = Lease { id: format!("taken-{unit}").into(), holder: OTHER_HOLDER.into(), owner: Owner::Detached, since };
-        state.leases.insert(unit.clone(), lease);
     }
     Ok(())
 }

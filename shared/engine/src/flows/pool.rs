@@ -1,31 +1,56 @@
-//! Pools of exclusive resources: parking spots, docks, rooms. Each unit has at most one lease; requests that cannot be served wait in a
-//! queue.
+//! Pools of places that holders share in turn: parking spots, docks, rooms. This module changes the leases, and its parts decide.
 //!
-//! The queue is strictly FIFO: a request for two units at its head is not overtaken by a later request for one.
+//! ```text
+//! request with a period -> availability -> booking, or a refusal with the next free period
+//! request without one   -> queue        -> open-ended lease, or the holder takes its booking, or it waits
+//! each change, and each beginning and end of a booking -> the queue is served -> review
+//! ```
+
+mod availability;
+#[cfg(test)]
+mod booking_tests;
+mod calendar;
+mod queue;
+mod review;
+#[cfg(test)]
+mod tests;
+
+pub use availability::{Reason, Refusal, Wanted, check_period, opening, time_zone};
+pub(crate) use availability::{check_size, own_pool};
+pub(crate) use calendar::Calendar;
 
 use crate::core::context::ApplyContext;
 use crate::core::relay;
-use crate::state::State;
+use crate::state::changes::Topic;
 use crate::state::effect::Owner;
 use crate::state::index::OwnedItem;
 use crate::state::lineage::Reach;
-use crate::state::pool::{Lease, Waiter};
+use crate::state::pool::{Booking, Lease, Period, Waiter};
+use queue::Places;
 use spalla_shared::audit::AuditAction;
-use spalla_shared::id::{Actor, GroupId, InstanceId};
+use spalla_shared::id::{Actor, InstanceId};
 use spalla_shared::problem::Problem;
+use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
 /// Waiting requests per pool.
 pub const QUEUE_LEN_MAX: usize = 10_000;
+/// Booked places per pool. Each request reads all of them.
+pub const BOOKINGS_MAX: usize = 10_000;
 
 /// Selects the leases to release.
 pub enum LeaseSelector<'a> {
-    Holder { holder: &'a str, unit: Option<&'a str> },
+    Holder {
+        holder: &'a str,
+        unit: Option<&'a str>,
+    },
     Lease(&'a str),
     Instance(&'a InstanceId),
     Owner(&'a Owner),
     Owners(&'a dyn Fn(&Owner) -> bool),
+    /// The bookings that are over at this time of day, and that no one has taken.
+    Ended(Timestamp),
 }
 
 impl<'a> LeaseSelector<'a> {
@@ -33,17 +58,16 @@ impl<'a> LeaseSelector<'a> {
     pub(crate) fn of_call(holder: &'a str, unit: Option<&'a str>, lease: Option<&'a str>) -> Self {
         lease.map_or(Self::Holder { holder, unit }, Self::Lease)
     }
-}
 
-/// Fails unless this group leases the units of the pool. A flow test plays all groups.
-pub(crate) fn require_own(state: &State, pool: &str) -> Result<(), Problem> {
-    let Some(known) = state.pools.get(pool) else { return Err(Problem::spalla("not-found", 404, format!("there is no pool `{pool}`"))) };
-    match &known.pool.site {
-        Some(site) if state.group == GroupId::mesh() => {
-            let detail = format!("pool `{pool}` belongs to `{site}`; use it in a flow with `spalla/scope: site` that runs there");
-            Err(Problem::standard("configuration", 400, detail))
+    fn selects(&self, unit: &str, lease: &Lease) -> bool {
+        match self {
+            Self::Holder { holder, unit: only } => *lease.holder == **holder && only.is_none_or(|only| only == unit),
+            Self::Lease(id) => *lease.id == **id,
+            Self::Instance(instance) => lease.owner.instance() == Some(*instance),
+            Self::Owner(owner) => lease.owner == **owner,
+            Self::Owners(is_owner) => is_owner(&lease.owner),
+            Self::Ended(now) => lease.span(*now).until <= *now,
         }
-        _ => Ok(()),
     }
 }
 
@@ -55,59 +79,99 @@ pub(crate) fn answer(context: &mut ApplyContext, owner: Owner, result: Result<Va
     }
 }
 
-/// Leases `waiter.quantity` units together. If too few are free, the request joins the queue if `queued` (returns `None`), else fails.
+/// Leases `waiter.quantity` places together. If too few are free, a request without a period joins the queue if `queued` (returns `None`).
+/// Any other fails.
 pub fn allocate(context: &mut ApplyContext, pool: &str, waiter: Waiter, queued: bool) -> Option<Result<Value, Problem>> {
-    if let Err(problem) = require_own(context.state, pool) {
-        return Some(Err(problem));
-    }
-    let state = context.state.pools.get_mut(pool)?;
-    let units = state.pool.units.len();
-    if waiter.quantity > units {
-        return Some(Err(Problem::standard(
-            "validation",
-            400,
-            format!("pool `{pool}` has {units} units, but {} were requested", waiter.quantity),
-        )));
-    }
-    if state.queue.is_empty() {
-        let free = state.free_units(&waiter.prefer);
-        if free.len() >= waiter.quantity {
-            return Some(Ok(lease_units(context, pool, &waiter, &free)));
-        }
-    }
-    let state = context.state.pools.get_mut(pool)?;
-    if !queued {
-        return Some(Err(Problem::spalla("unavailable", 409, format!("pool `{pool}` has too few free units"))));
-    }
-    if state.queue.len() >= QUEUE_LEN_MAX {
-        return Some(Err(Problem::spalla(
-            "limit",
-            429,
-            format!("the queue of pool `{pool}` is full: {QUEUE_LEN_MAX} requests are waiting"),
-        )));
-    }
-    let owner = waiter.owner.clone();
-    let place = OwnedItem::QueueEntry { pool: state.pool.name.clone(), owner: owner.clone() };
-    state.queue.push_back(waiter);
-    context.state.index.add(&owner, place);
-    None
+    try_allocate(context, pool, waiter, queued).transpose()
 }
 
-/// Leases the first `waiter.quantity` units of `free`. Returns `{pool, unit, lease}`; for several units also `units` and `leases`.
-fn lease_units(context: &mut ApplyContext, pool: &str, waiter: &Waiter, free: &[Arc<str>]) -> Value {
-    let units = &free[..waiter.quantity.min(free.len())];
-    let mut ids = Vec::with_capacity(units.len());
-    for unit in units {
-        let id: Arc<str> = context.new_id("lease").into();
-        ids.push(Value::String(id.clone()));
-        let lease = Lease { id: id.clone(), holder: waiter.holder.clone(), owner: waiter.owner.clone(), since: context.now };
-        if let Some(state) = context.state.pools.get_mut(pool) {
-            state.leases.insert(unit.clone(), lease);
-            let owned = OwnedItem::Lease { pool: state.pool.name.clone(), unit: unit.clone() };
-            context.state.index.add(&waiter.owner, owned);
+fn try_allocate(context: &mut ApplyContext, pool: &str, waiter: Waiter, queued: bool) -> Result<Option<Value>, Problem> {
+    let now = context.time_of_day();
+    // The timer can be late.
+    if own_pool(context.state, pool)?.review_at.is_some_and(|due| due <= now) {
+        handle_due(context, pool);
+    }
+    let known = own_pool(context.state, pool)?;
+    check_size(&known.pool, waiter.quantity, waiter.unit.as_deref())?;
+    let places = match waiter.period {
+        Some(period) => Some(book(context, pool, &waiter, period)?),
+        None => {
+            let turn = queue::next_turn(known, known.queue.iter().chain([&waiter]), now);
+            turn.filter(|(position, _)| *position == known.queue.len()).map(|(_, places)| places)
         }
-        let data = Value::object([("holder", Value::String(waiter.holder.clone())), ("lease", Value::String(id))]);
-        context.audit(actor(&waiter.owner), AuditAction::ResourceAllocated, format!("{pool}/{unit}"), data);
+    };
+    if let Some(places) = places {
+        let is_booking = places.booking.is_some();
+        let output = lease_places(context, pool, &waiter, places);
+        if is_booking {
+            serve_queue(context, pool);
+        }
+        return Ok(Some(output));
+    }
+    if !queued {
+        let booking = known.leases.values().filter(|lease| lease.holder == waiter.holder).find_map(|lease| lease.booking);
+        let detail = match booking {
+            Some(booking) if now < booking.period.from => format!("the booking in pool `{pool}` has not begun; wait, or move it"),
+            _ => format!("pool `{pool}` has too few free units"),
+        };
+        return Err(Problem::spalla("unavailable", 409, detail));
+    }
+    if known.queue.len() >= QUEUE_LEN_MAX {
+        return Err(Problem::spalla("limit", 429, format!("the queue of pool `{pool}` is full: {QUEUE_LEN_MAX} requests are waiting")));
+    }
+    context.state.index.add(&waiter.owner, OwnedItem::QueueEntry { pool: pool.into(), owner: waiter.owner.clone() });
+    if let Some(known) = context.state.pools.get_mut(pool) {
+        known.queue.push_back(waiter);
+    }
+    context.changed(Topic::Instances);
+    Ok(None)
+}
+
+/// The places of a new or moved booking.
+fn book(context: &ApplyContext, pool: &str, waiter: &Waiter, period: Period) -> Result<Places, Problem> {
+    let state = &*context.state;
+    let known = own_pool(state, pool)?;
+    let bookings = || known.leases.values().filter(|lease| lease.booking.is_some());
+    if bookings().filter(|lease| lease.holder != waiter.holder).count() + waiter.quantity > BOOKINGS_MAX {
+        let detail = format!("pool `{pool}` can have at most {BOOKINGS_MAX} bookings; release some, or divide the pool");
+        return Err(Problem::spalla("limit", 429, detail));
+    }
+    let wanted = Wanted { period, quantity: waiter.quantity, unit: waiter.unit.as_deref(), holder: Some(&waiter.holder) };
+    let units = availability::find_places(state, known, &wanted, &waiter.prefer, context.time_of_day())
+        .map_err(|refusal| Problem::spalla("unavailable", 409, refusal.text(state, &known.pool, &wanted)))?;
+    let is_taken = bookings().any(|lease| lease.holder == waiter.holder && lease.is_present());
+    let booking = Booking { period, is_taken, is_fixed: waiter.unit.is_some() };
+    Ok(Places { units: units.iter().map(|unit| unit.name.clone()).collect(), booking: Some(booking) })
+}
+
+/// Returns `{pool, unit, lease}`; for several places also `units` and `leases`, and for a booking `period`.
+fn lease_places(context: &mut ApplyContext, pool: &str, waiter: &Waiter, Places { units, booking }: Places) -> Value {
+    let is_replaced = |_: &str, lease: &Lease| lease.booking.is_some() && lease.holder == waiter.holder;
+    let mut replaced = if booking.is_some() { remove(context, pool, is_replaced) } else { Vec::new() };
+    replaced.reverse();
+    let mut ids = Vec::with_capacity(units.len());
+    for unit in &units {
+        let before = replaced.pop();
+        if let Some((left, lease)) = before.as_ref().filter(|(left, _)| left != unit) {
+            audit(context, AuditAction::ResourceReleased, pool, left, lease);
+        }
+        // A booking keeps its id, with which a flow can release it. It also stays with its first task as long as the instance is the
+        // same: a later call that times out must not take the booking with it.
+        let (id, owner) = match before {
+            Some((_, lease)) if actor(&lease.owner) == actor(&waiter.owner) => (lease.id, lease.owner),
+            Some((_, lease)) => (lease.id, waiter.owner.clone()),
+            None => (context.new_id("lease").into(), waiter.owner.clone()),
+        };
+        ids.push(Value::String(id.clone()));
+        let lease = Lease { id, holder: waiter.holder.clone(), owner: owner.clone(), since: context.now, booking };
+        audit(context, AuditAction::ResourceAllocated, pool, unit, &lease);
+        if let Some(known) = context.state.pools.get_mut(pool) {
+            let key = known.insert(unit, lease);
+            context.state.index.add(&owner, OwnedItem::Lease { pool: known.pool.name.clone(), key });
+        }
+    }
+    for (unit, lease) in replaced {
+        audit(context, AuditAction::ResourceReleased, pool, &unit, &lease);
     }
     let mut output = vec![
         ("pool", Value::from(pool)),
@@ -115,9 +179,10 @@ fn lease_units(context: &mut ApplyContext, pool: &str, waiter: &Waiter, free: &[
         ("lease", ids.first().cloned().unwrap_or_default()),
     ];
     if units.len() > 1 {
-        output.push(("units", Value::array(units.iter().cloned().map(Value::String).collect())));
+        output.push(("units", Value::array(units.into_iter().map(Value::String).collect())));
         output.push(("leases", Value::array(ids)));
     }
+    output.extend(booking.map(|booking| ("period", booking.period.to_value())));
     Value::object(output)
 }
 
@@ -128,31 +193,14 @@ pub(crate) fn release_output(released: usize) -> Value {
 
 /// Releases the selected leases of one pool and serves its queue. Returns the number of released leases.
 pub fn release(context: &mut ApplyContext, pool: &str, which: &LeaseSelector) -> usize {
-    let Some(state) = context.state.pools.get_mut(pool) else { return 0 };
-    let mut released: Vec<(Arc<str>, Lease)> = Vec::new();
-    state.leases.retain(|unit, lease| {
-        let selected = match which {
-            LeaseSelector::Holder { holder, unit: only } => *lease.holder == **holder && only.is_none_or(|only| only == &**unit),
-            LeaseSelector::Lease(id) => *lease.id == **id,
-            LeaseSelector::Instance(instance) => lease.owner.instance() == Some(*instance),
-            LeaseSelector::Owner(owner) => lease.owner == **owner,
-            LeaseSelector::Owners(is_owner) => is_owner(&lease.owner),
-        };
-        if selected {
-            released.push((unit.clone(), lease.clone()));
-        }
-        !selected
-    });
-    let count = released.len();
-    for (unit, lease) in released {
-        context.state.index.remove(&lease.owner, OwnedItem::Lease { pool: pool.into(), unit: unit.clone() });
-        let data = Value::object([("holder", Value::String(lease.holder)), ("lease", Value::String(lease.id))]);
-        context.audit(actor(&lease.owner), AuditAction::ResourceReleased, format!("{pool}/{unit}"), data);
+    let released = remove(context, pool, |unit, lease| which.selects(unit, lease));
+    for (unit, lease) in &released {
+        audit(context, AuditAction::ResourceReleased, pool, unit, lease);
     }
-    if count > 0 {
+    if !released.is_empty() {
         serve_queue(context, pool);
     }
-    count
+    released.len()
 }
 
 /// [`release`] for all pools.
@@ -160,7 +208,7 @@ pub fn release_all(context: &mut ApplyContext, which: &LeaseSelector) -> usize {
     let instance = match which {
         LeaseSelector::Instance(instance) => Some(*instance),
         LeaseSelector::Owner(owner) => owner.instance(),
-        LeaseSelector::Holder { .. } | LeaseSelector::Lease(_) | LeaseSelector::Owners(_) => None,
+        LeaseSelector::Holder { .. } | LeaseSelector::Lease(_) | LeaseSelector::Owners(_) | LeaseSelector::Ended(_) => None,
     };
     let pool_of = |owned: &OwnedItem| if let OwnedItem::Lease { pool, .. } = owned { Some(pool.clone()) } else { None };
     let mut pools: Vec<Arc<str>> = match instance {
@@ -191,148 +239,56 @@ pub fn cancel_requests(context: &mut ApplyContext, instance: &InstanceId, matche
     }
 }
 
-/// Leases free units to the head of the queue until too few are left. Bounded by the number of free units.
+/// Serves the waiting requests that can be served, and reviews the pool. Bounded by the number of free places.
 pub fn serve_queue(context: &mut ApplyContext, pool: &str) {
-    loop {
-        let Some(state) = context.state.pools.get_mut(pool) else { return };
-        let Some(head) = state.queue.front() else { return };
-        let free = state.free_units(&head.prefer);
-        if free.len() < head.quantity {
-            return;
-        }
-        let Some(waiter) = state.queue.pop_front() else { return };
-        let place = OwnedItem::QueueEntry { pool: state.pool.name.clone(), owner: waiter.owner.clone() };
+    let now = context.time_of_day();
+    while let Some(known) = context.state.pools.get_mut(pool) {
+        let Some((position, places)) = queue::next_turn(known, known.queue.iter(), now) else { break };
+        let Some(waiter) = known.queue.remove(position) else { break };
+        let place = OwnedItem::QueueEntry { pool: known.pool.name.clone(), owner: waiter.owner.clone() };
         context.state.index.remove(&waiter.owner, place);
-        let output = lease_units(context, pool, &waiter, &free);
+        let output = lease_places(context, pool, &waiter, places);
         answer(context, waiter.owner, Ok(output));
     }
+    review::set_timer(context, pool);
+    review::report_crowding(context, pool);
+}
+
+/// A booking begins or ends.
+pub(crate) fn handle_due(context: &mut ApplyContext, pool: &str) {
+    let now = context.time_of_day();
+    if release(context, pool, &LeaseSelector::Ended(now)) == 0 {
+        serve_queue(context, pool);
+    }
+    context.changed(Topic::Resources);
+}
+
+/// Removes leases without a record, and returns each after its unit.
+fn remove(context: &mut ApplyContext, pool: &str, is_selected: impl Fn(&str, &Lease) -> bool) -> Vec<(Arc<str>, Lease)> {
+    let Some(known) = context.state.pools.get_mut(pool) else { return Vec::new() };
+    let selected = known.leases.iter().filter(|(key, lease)| is_selected(lease.unit_in(key), lease));
+    let keys: Vec<Arc<str>> = selected.map(|(key, _)| key.clone()).collect();
+    let mut removed = Vec::with_capacity(keys.len());
+    for key in keys {
+        let Some(lease) = known.leases.remove(&key) else { continue };
+        let unit = lease.unit_in(&key).into();
+        context.state.index.remove(&lease.owner, OwnedItem::Lease { pool: known.pool.name.clone(), key });
+        removed.push((unit, lease));
+    }
+    removed
+}
+
+fn audit(context: &mut ApplyContext, action: AuditAction, pool: &str, unit: &str, lease: &Lease) {
+    let mut data = vec![("holder", Value::String(lease.holder.clone())), ("lease", Value::String(lease.id.clone()))];
+    if let Some(booking) = lease.booking {
+        data.extend([("period", booking.period.to_value()), ("taken", Value::Bool(booking.is_taken))]);
+    }
+    context.audit(actor(&lease.owner), action, format!("{pool}/{unit}"), Value::object(data));
 }
 
 fn actor(owner: &Owner) -> Actor {
     match owner {
         Owner::RemoteToken { instance, .. } => Actor::flow(instance),
         _ => owner.instance().map_or_else(Actor::system, Actor::flow),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::state::pool::PoolState;
-    use spalla_shared::id::GroupId;
-    use spalla_shared::resource::{Pool, Unit};
-    use spalla_shared::time::Timestamp;
-    use std::collections::BTreeMap;
-
-    fn owner(name: &str) -> Owner {
-        Owner::Token { instance: name.into(), token: 0, generation: 1 }
-    }
-    fn waiter(name: &str) -> Waiter {
-        Waiter { holder: name.into(), owner: owner(name), prefer: Value::Null, quantity: 1, since: Timestamp(0) }
-    }
-    fn state(units: &[(&str, bool)]) -> State {
-        let mut state = State::new(GroupId::mesh());
-        let units = units
-            .iter()
-            .map(|(name, ev)| Unit { name: (*name).into(), attributes: BTreeMap::from([("ev".into(), Value::Bool(*ev))]) })
-            .collect();
-        state.pools.insert("parking".into(), PoolState::new(Pool { name: "parking".into(), title: None, site: None, units }));
-        state
-    }
-    fn unit(result: Option<Result<Value, Problem>>) -> Option<String> {
-        result.map(|output| output.unwrap().get("unit").unwrap().as_str().unwrap().to_owned())
-    }
-    fn woken(context: &mut ApplyContext) -> Vec<(String, String)> {
-        let wakeups = std::mem::take(&mut context.wakeups);
-        wakeups
-            .into_iter()
-            .map(|(owner, output)| {
-                (owner.instance().unwrap().to_string(), output.unwrap().get("unit").unwrap().as_str().unwrap().to_owned())
-            })
-            .collect()
-    }
-
-    #[test]
-    fn queue_is_served_in_order_of_requests() {
-        let mut state = state(&[("p1", false)]);
-        let mut context = ApplyContext::new(&mut state, 1, Timestamp(0));
-        assert_eq!(unit(allocate(&mut context, "parking", waiter("a"), true)), Some("p1".into()));
-        assert_eq!(allocate(&mut context, "parking", waiter("b"), true), None);
-        assert_eq!(allocate(&mut context, "parking", waiter("c"), true), None);
-        assert_eq!(release(&mut context, "parking", &LeaseSelector::Holder { holder: "a", unit: None }), 1);
-        assert_eq!(woken(&mut context), [("b".into(), "p1".into())]);
-        assert_eq!(release(&mut context, "parking", &LeaseSelector::Holder { holder: "a", unit: None }), 0, "a no longer holds it");
-        assert_eq!(release_all(&mut context, &LeaseSelector::Instance(&"b".into())), 1, "the instance ended");
-        assert_eq!(woken(&mut context), [("c".into(), "p1".into())]);
-        assert_eq!(context.state.pools["parking"].leases["p1"].holder, "c".into());
-    }
-
-    #[test]
-    fn preferred_attributes_choose_the_unit_but_are_not_required() {
-        let mut state = state(&[("p1", true), ("p2", false), ("p3", true)]);
-        let mut context = ApplyContext::new(&mut state, 1, Timestamp(0));
-        let ev = |flag| Value::object([("ev", Value::Bool(flag))]);
-        let mut allocate_preferring = |name, prefer| unit(allocate(&mut context, "parking", Waiter { prefer, ..waiter(name) }, true));
-        assert_eq!(allocate_preferring("a", ev(false)), Some("p2".into()));
-        assert_eq!(allocate_preferring("b", ev(true)), Some("p1".into()));
-        assert_eq!(allocate_preferring("c", ev(false)), Some("p3".into()), "a preference is not a requirement");
-    }
-
-    #[test]
-    fn head_of_the_queue_is_not_overtaken_and_its_removal_serves_the_next() {
-        let mut state = state(&[("p1", false), ("p2", false)]);
-        let mut context = ApplyContext::new(&mut state, 1, Timestamp(0));
-        assert_eq!(unit(allocate(&mut context, "parking", waiter("a"), true)), Some("p1".into()));
-        assert_eq!(allocate(&mut context, "parking", Waiter { quantity: 2, ..waiter("b") }, true), None);
-        assert_eq!(allocate(&mut context, "parking", waiter("c"), true), None, "p2 is free, but b is first in the queue");
-        cancel_requests(&mut context, &"b".into(), |_| true);
-        assert_eq!(woken(&mut context), [("c".into(), "p2".into())]);
-        let refused = |context: &mut ApplyContext, waiter, queued| allocate(context, "parking", waiter, queued).unwrap().unwrap_err().title;
-        assert_eq!(refused(&mut context, waiter("d"), false), "unavailable".into());
-        assert_eq!(refused(&mut context, Waiter { quantity: 3, ..waiter("d") }, true), "validation".into());
-    }
-
-    #[test]
-    fn several_units_are_leased_together() {
-        let mut state = state(&[("p1", false), ("p2", false)]);
-        let mut context = ApplyContext::new(&mut state, 1, Timestamp(0));
-        let output = allocate(&mut context, "parking", Waiter { quantity: 2, ..waiter("a") }, true).unwrap().unwrap();
-        assert_eq!(output.get("units"), Some(&Value::array(vec!["p1".into(), "p2".into()])));
-        assert_eq!(context.state.audit.seq, 2);
-    }
-
-    /// After any sequence of requests, releases and cancellations: no unit has two leases, and the head of the queue cannot be served.
-    #[test]
-    fn random_requests_keep_units_exclusive_and_the_queue_moving() {
-        let random = |step: u64, purpose: &str, below: u64| spalla_shared::id::derived_u64(&GroupId::mesh(), step, 0, purpose) % below;
-        for seed in 0..50 {
-            let mut state = state(&[("p1", false), ("p2", true), ("p3", false)]);
-            let mut context = ApplyContext::new(&mut state, 1, Timestamp(0));
-            let mut names: Vec<String> = Vec::new();
-            for step in seed * 1000..seed * 1000 + 60 {
-                let pick = |list: &[String]| list.get(random(step, "who", list.len().max(1) as u64) as usize).cloned().unwrap_or_default();
-                match random(step, "what", 4) {
-                    0 | 1 => {
-                        let name = format!("i{step}");
-                        let quantity = 1 + random(step, "quantity", 2) as usize;
-                        allocate(&mut context, "parking", Waiter { quantity, ..waiter(&name) }, true);
-                        names.push(name);
-                    }
-                    2 => _ = release_all(&mut context, &LeaseSelector::Instance(&pick(&names).as_str().into())),
-                    _ => cancel_requests(&mut context, &pick(&names).as_str().into(), |_| true),
-                }
-                let pool = &context.state.pools["parking"];
-                let ids: std::collections::BTreeSet<_> = pool.leases.values().map(|lease| &lease.id).collect();
-                assert_eq!(ids.len(), pool.leases.len(), "seed {seed}, step {step}");
-                assert!(pool.leases.keys().all(|unit| pool.pool.units.iter().any(|known| known.name == *unit)));
-                let free = pool.pool.units.len() - pool.leases.len();
-                assert!(
-                    pool.queue.front().is_none_or(|head| free < head.quantity),
-                    "seed {seed}, step {step}: the head could have been served"
-                );
-                let order: Vec<u64> = pool.queue.iter().map(|waiter| waiter.holder[1..].parse().unwrap()).collect();
-                assert!(order.is_sorted(), "seed {seed}, step {step}: {order:?}");
-            }
-        }
     }
 }

@@ -73,7 +73,8 @@ pub(crate) fn receive(context: &mut ApplyContext, request: &PoolRequest) {
         }
         PoolRequest::Release { owner, pool, holder, unit, lease } => {
             let which = LeaseSelector::of_call(holder, unit.as_deref(), lease.as_deref());
-            let result = pool::require_own(context.state, pool).map(|()| pool::release_output(pool::release(context, pool, &which)));
+            let is_own = pool::own_pool(context.state, pool).map(drop);
+            let result = is_own.map(|()| pool::release_output(pool::release(context, pool, &which)));
             pool::answer(context, owner.clone(), result);
         }
         PoolRequest::ReleaseAll { holder } => _ = pool::release_all(context, &LeaseSelector::Holder { holder, unit: None }),

@@ -8,16 +8,19 @@ use crate::flows::pool::{self, LeaseSelector};
 use crate::flows::shared_pools;
 use crate::people::credentials;
 use crate::state::effect::Owner;
-use crate::state::pool::Waiter;
+use crate::state::pool::{Period, Waiter};
 use spalla_shared::problem::Problem;
+use spalla_shared::value::Value;
 use std::sync::Arc;
 
-/// Units that one call may allocate.
+/// Places that one call may allocate.
 const QUANTITY_MAX: u32 = 1_000;
 
 pub fn allocate(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
     let pool = with.text("pool")?;
+    let (unit, period) = if context.state.rules().pools_know_time() { (with.text_or_none("unit")?, period(with)?) } else { (None, None) };
     let queued = match with.text_or_none("queue")?.as_deref() {
+        Some("fifo") if period.is_some() => return Err(invalid_argument("queue", "cannot be `fifo` with a `period`: no booking waits")),
         None | Some("fifo") => true,
         Some("none") => false,
         Some(_) => return Err(invalid_argument("queue", "must be `fifo` or `none`")),
@@ -28,6 +31,8 @@ pub fn allocate(context: &mut ApplyContext, owner: Owner, caller: &Caller, with:
         prefer: with.value("prefer"),
         quantity: with.count("quantity", 1, 1..=QUANTITY_MAX)? as usize,
         since: context.now,
+        unit,
+        period,
     };
     if shared_pools::is_elsewhere(context.state, &pool) {
         return Ok(shared_pools::allocate(context, pool, waiter, queued));
@@ -43,7 +48,7 @@ pub fn release(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: 
     let pool = with.text("pool")?;
     let is_elsewhere = shared_pools::is_elsewhere(context.state, &pool);
     if !is_elsewhere {
-        pool::require_own(context.state, &pool)?;
+        pool::own_pool(context.state, &pool)?;
     }
     let holder = holder(caller, with)?;
     let unit = with.text_or_none("unit")?;
@@ -63,6 +68,16 @@ pub fn release_all(context: &mut ApplyContext, _owner: Owner, caller: &Caller, w
         credentials::revoke_of_instance(context, &caller.instance);
     }
     Ok(done(released))
+}
+
+/// An empty field must not turn a booking into a lease without an end.
+fn period(with: Arguments) -> Result<Option<Period>, Problem> {
+    const EXPECTED: &str = "must have `from` and a later `until`, each an instant such as 2026-11-23T09:00:00Z";
+    match with.0.get("period") {
+        None => Ok(None),
+        Some(Value::Null) => Err(invalid_argument("period", "is empty; fill it, or skip this task with `if`")),
+        Some(value) => Period::from_value(value).map(Some).ok_or_else(|| invalid_argument("period", EXPECTED)),
+    }
 }
 
 fn holder(caller: &Caller, with: Arguments) -> Result<Arc<str>, Problem> {

@@ -48,7 +48,8 @@ pub enum OwnedItem {
     },
     Lease {
         pool: Arc<str>,
-        unit: Arc<str>,
+        /// Its key in `PoolState::leases`.
+        key: Arc<str>,
     },
     /// A credential that is not revoked.
     Credential(CredentialId),
@@ -76,8 +77,8 @@ impl Index {
         state.effects.values().for_each(|effect| index.add(&effect.owner, OwnedItem::Effect(effect.id)));
         state.work_items.values().for_each(|item| index.add(&item.owner, OwnedItem::WorkItem(item.id.clone())));
         for (pool, pool_state) in &state.pools {
-            for (unit, lease) in &pool_state.leases {
-                index.add(&lease.owner, OwnedItem::Lease { pool: pool.clone(), unit: unit.clone() });
+            for (key, lease) in &pool_state.leases {
+                index.add(&lease.owner, OwnedItem::Lease { pool: pool.clone(), key: key.clone() });
             }
             for waiter in &pool_state.queue {
                 index.add(&waiter.owner, OwnedItem::QueueEntry { pool: pool.clone(), owner: waiter.owner.clone() });

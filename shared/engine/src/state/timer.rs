@@ -52,6 +52,10 @@ pub enum TimerKind {
     WorkItemDue {
         item: WorkItemId,
     },
+    /// A booking begins or ends.
+    PoolReview {
+        pool: Arc<str>,
+    },
     /// The end of a roll call that was not finished.
     RollCallExpiry,
     /// See [`Journey::due`](super::journey::Journey::due).
@@ -95,10 +99,16 @@ pub enum TimerKind {
 impl Timer {
     /// The log time at which it fires. What ends a validity is due at a time of day; all other timers measure durations.
     pub fn due_in_log(&self, clock: CivilClock) -> Timestamp {
-        use TimerKind::{EntryDue, GrantExpiry, LastDayReview, VisitDue, VisitRemoval, WorkItemDue};
+        use TimerKind::{EntryDue, GrantExpiry, LastDayReview, PoolReview, VisitDue, VisitRemoval, WorkItemDue};
         let is_date = matches!(
             self.kind,
-            EntryDue { .. } | GrantExpiry { .. } | VisitDue { .. } | VisitRemoval { .. } | WorkItemDue { .. } | LastDayReview
+            EntryDue { .. }
+                | GrantExpiry { .. }
+                | VisitDue { .. }
+                | VisitRemoval { .. }
+                | WorkItemDue { .. }
+                | LastDayReview
+                | PoolReview { .. }
         );
         if is_date { clock.log_time(self.due) } else { self.due }
     }

@@ -32,8 +32,8 @@ fn harness() -> Harness {
     let mut state = fixture::test_state();
     state.plans.clear();
     let mut harness = Harness::of(state, &[&named("flow", VISIT)]);
-    let unit = |name: &str| Unit { name: name.into(), attributes: Default::default() };
-    let pool = Resource::Pool(Pool { name: "parking".into(), title: None, site: None, units: vec![unit("p1")] });
+    let unit = |name: &str| Unit { name: name.into(), attributes: Default::default(), capacity: None };
+    let pool = Resource::Pool(Pool { name: "parking".into(), title: None, site: None, schedule: None, units: vec![unit("p1")] });
     harness.apply(crate::declare::validation::deploy(&harness.state, vec![pool], Actor::system()).unwrap()).reply.unwrap();
     harness
 }
@@ -129,8 +129,13 @@ fn queued_request_gets_the_unit_when_the_holder_ends() {
     let mut state = fixture::test_state();
     state.plans.clear();
     let mut harness = Harness::of(state, &[&park]);
-    let pool =
-        Pool { name: "parking".into(), title: None, site: None, units: vec![Unit { name: "p1".into(), attributes: Default::default() }] };
+    let pool = Pool {
+        name: "parking".into(),
+        title: None,
+        site: None,
+        schedule: None,
+        units: vec![Unit { name: "p1".into(), attributes: Default::default(), capacity: None }],
+    };
     harness.apply(crate::declare::validation::deploy(&harness.state, vec![Resource::Pool(pool)], Actor::system()).unwrap()).reply.unwrap();
     let (first, second) = (harness.start("{}"), harness.start("{}"));
     assert_eq!(&*harness.instance(&second).positions()[0].waits_for, "pool");

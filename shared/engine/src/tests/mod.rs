@@ -1,6 +1,7 @@
 //! Tests of the interpreter: apply commands to a state and check the results. Each command is also applied to a replica that was restored
 //! from a snapshot just before; state and results must be equal.
 
+mod bookings;
 mod catalog_functions;
 mod config_flows;
 mod document_functions;

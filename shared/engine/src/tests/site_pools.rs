@@ -30,7 +30,7 @@ fn groups() -> GroupPair {
     pair
 }
 
-fn declare(pair: &mut GroupPair, text: &str) -> Result<(), crate::Rejection> {
+pub(super) fn declare(pair: &mut GroupPair, text: &str) -> Result<(), crate::Rejection> {
     pair.mesh.apply(validation::deploy(&pair.mesh.state, resource::read(text).unwrap(), Actor::system())?).reply?;
     let resources = missing_resources(&pair.mesh.state, &pair.site.state);
     let mirror = SiteCommand::Mirror { resources, semantics: VERSION, flows: None, upto: None, deleted: Vec::new(), erasures: Vec::new() };

@@ -6,10 +6,10 @@ use spalla_api::access::door_control::{ChangedHold, DoorControl, DoorUnlocking, 
 use spalla_api::access::rules::Titled;
 use spalla_api::{ApiError, Data, Read, Time};
 use spalla_engine::command::HoldCommand;
+use spalla_engine::core::schedules;
 use spalla_engine::doors::door_control::unlocking::{self, HOLD_MINUTES_MAX, Obstacle};
 use spalla_engine::doors::interlock::CONTACT_PROPERTY;
 use spalla_engine::doors::modes::{self, DoorMode};
-use spalla_engine::doors::schedules;
 use spalla_engine::{Command, State};
 use spalla_shared::device::DoorModeName;
 use spalla_shared::id::{DeviceId, GroupId};

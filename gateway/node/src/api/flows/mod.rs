@@ -6,6 +6,7 @@ mod duty;
 pub mod instance_start;
 pub mod instance_trace;
 pub mod instances;
+pub mod pools;
 mod remote_answers;
 mod requests;
 pub mod scenarios;
@@ -25,6 +26,7 @@ pub fn routes() -> Routes {
         .merge(instance_start::routes())
         .merge(instance_trace::routes())
         .merge(instances::routes())
+        .merge(pools::routes())
         .merge(requests::routes())
         .merge(scenarios::routes())
         .merge(settings::routes())

@@ -154,7 +154,7 @@ impl<'a> StartInput<'a> {
 }
 
 pub(super) fn pool_title(mesh: &State, name: &str) -> String {
-    mesh.pool(name).and_then(|known| known.pool.title.as_deref()).map_or_else(|| sentence_case(name), str::to_owned)
+    mesh.pool(name).map_or_else(|| sentence_case(name), |known| known.pool.shown_title())
 }
 
 /// `4839-2017`.

@@ -1,6 +1,7 @@
 //! Sessions of people: login, logout, and what the caller may do.
 
 use crate::api::access::door_modes::site_modes;
+use crate::api::flows::pools;
 use crate::api::flows::versions;
 use crate::api::resources::organisation::brand_of;
 use crate::api::sight::{Sight, own_sites};
@@ -93,6 +94,8 @@ async fn whoami(app: App, principal: Principal, _: WhoAmI) -> Result<Data<Caller
     let person = principal.person().and_then(|person| state.person(person));
     let expires_at = if let PrincipalKind::Person(session) = &principal.kind { Some(session.expires_at.into()) } else { None };
     let permissions: Vec<Verb> = Verb::ALL.into_iter().filter(|verb| principal.decide(&state, *verb, &Place::Anywhere).is_ok()).collect();
+    let viewed = principal.sites(&state, Verb::View);
+    let has_pools = permissions.contains(&Verb::View) && state.all_pools().any(|known| pools::is_seen(&known.pool, &viewed));
     let is_seen = |role: &&spalla_shared::resource::Role| {
         let is_at_own_site = role.sites.iter().all(|site| own_sites.contains(Some(&spalla_shared::id::SiteId::new(site))));
         person.is_some_and(|person| person.roles.contains(&role.name)) || permissions.contains(&Verb::View) && is_at_own_site
@@ -112,6 +115,7 @@ async fn whoami(app: App, principal: Principal, _: WhoAmI) -> Result<Data<Caller
         permissions,
         expires_at,
         open_work_items,
+        has_pools,
         brand: brand_of(&state),
         has_mail_server: app.config.notify.mail.is_some() || state.mail_server().is_some(),
         organisation: app.config.organisation.clone(),

@@ -6,6 +6,7 @@ use super::library::not_set_up;
 use crate::api::access::areas;
 use crate::api::devices::declared::door_findings;
 use crate::api::devices::{rewiring, sites};
+use crate::api::flows::pools::{is_seen, sees_holder};
 use crate::api::people::changes::{DeclaredReturns, declared_returns};
 use crate::api::{App, Routes};
 use crate::auth::Principal;
@@ -28,14 +29,12 @@ use spalla_engine::declare::missing_names::DeclaredNames;
 use spalla_engine::declare::policy_impact;
 use spalla_engine::declare::validation::Deployment;
 use spalla_engine::doors::rules::{equipment, preview, unserved};
-use spalla_engine::state::effect::Owner;
 use spalla_engine::state::pending_change::Change;
-use spalla_engine::state::pool::Lease;
 use spalla_engine::state::provenance::{Departure, Source, departures};
 use spalla_engine::version_order;
 use spalla_shared::flow::plan::{FlowKey, Plan};
 use spalla_shared::flow::{Diagnostic, find_button_tag, find_hidden_effects};
-use spalla_shared::id::{DeviceId, GroupId, InstanceId, RoleName, SiteId};
+use spalla_shared::id::{DeviceId, GroupId, RoleName, SiteId};
 use spalla_shared::resource::policy::PolicyMode;
 use spalla_shared::resource::{self, Device, MailServer, Person, Resource, ResourceFile, Site, Variant};
 use spalla_shared::time::Timestamp;
@@ -350,19 +349,15 @@ async fn list(app: App, principal: Principal, _: ListResources) -> Result<Read<D
 
 /// Every lease belongs to a building. Those of a building's own pool are in its group.
 fn pools(app: &App, state: &spalla_engine::State, viewed: &Sites) -> Vec<DeclaredPool> {
-    let is_seen = |lease: &Lease| {
-        if let Owner::RemoteToken { group, .. } = &lease.owner {
-            return viewed.contains(group.site().as_ref());
-        }
-        let of_visit = state.visit(&InstanceId::new(&lease.holder)).and_then(|visit| visit.site.clone());
-        viewed.contains(of_visit.or_else(|| state.building_of_instance(lease.owner.instance()?)).as_ref())
-    };
-    let pools = state.all_pools().map(|declared| {
+    let now = app.group.time_of_day().now;
+    let pools = state.all_pools().filter(|declared| is_seen(&declared.pool, viewed)).map(|declared| {
         let site = declared.pool.site.clone();
         let group = site.as_ref().and_then(|site| app.loaded_group(&GroupId::of_site(site)).ok());
         let at_site = group.and_then(|group| group.state().read().pool(&declared.pool.name).cloned());
         let pool = at_site.as_ref().unwrap_or(declared);
-        let seen = pool.leases.iter().filter(|(_, lease)| if site.is_some() { viewed.contains(site.as_ref()) } else { is_seen(lease) });
+        let seen = pool.held().filter(|(_, lease)| sees_holder(state, &declared.pool, (&*lease.holder, &lease.owner), viewed));
+        // A booking that has not begun holds nothing yet.
+        let seen = seen.filter(|(_, lease)| lease.span(now).contains(now));
         let leased =
             seen.map(|(unit, lease)| LeasedUnit { unit: unit.to_string(), holder: lease.holder.to_string(), since: lease.since.into() });
         DeclaredPool {

@@ -5,8 +5,12 @@ use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;
 
 fn declare_units(context: &mut ApplyContext, units: &[&str]) -> Reply {
-    let units = units.iter().map(|name| Unit { name: (*name).into(), attributes: BTreeMap::new() }).collect();
-    declare_all(context, &[Resource::Pool(Pool { name: "parking".into(), title: None, site: None, units })], &Actor::system())
+    let units = units.iter().map(|name| Unit { name: (*name).into(), attributes: BTreeMap::new(), capacity: None }).collect();
+    declare_all(
+        context,
+        &[Resource::Pool(Pool { name: "parking".into(), title: None, site: None, schedule: None, units })],
+        &Actor::system(),
+    )
 }
 
 #[test]

@@ -8,8 +8,8 @@ use spalla_shared::value::Value;
 use std::collections::BTreeMap;
 
 fn pool(units: &[&str]) -> Resource {
-    let units = units.iter().map(|name| Unit { name: (*name).into(), attributes: BTreeMap::new() }).collect();
-    Resource::Pool(Pool { name: "parking".into(), title: None, site: None, units })
+    let units = units.iter().map(|name| Unit { name: (*name).into(), attributes: BTreeMap::new(), capacity: None }).collect();
+    Resource::Pool(Pool { name: "parking".into(), title: None, site: None, schedule: None, units })
 }
 
 fn flow(version: &str, hours: u32) -> Resource {

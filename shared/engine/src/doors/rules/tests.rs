@@ -1,8 +1,8 @@
 use super::{Decision, decide, is_member, policies, preview};
 use crate::command::{ChangeCommand, Checked, WorkItemAction};
+use crate::core::schedules::{is_on, next_change};
 use crate::declare::change_control::required_approvals;
 use crate::declare::{gains, placement, references, validation};
-use crate::doors::schedules::{is_on, next_change};
 use crate::record::RecordBody;
 use crate::state::access_rules::MembersChange;
 use crate::state::pending_change::Change;

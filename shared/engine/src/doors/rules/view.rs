@@ -1,7 +1,7 @@
 //! Everything that access rules depend on, as it is or as it would be after a change. It borrows from the state and copies only the people
 //! who change.
 
-use crate::doors::schedules::Hours;
+use crate::core::schedules::Hours;
 use crate::state::State;
 use crate::state::access_rules::RuleIndex;
 use crate::state::pending_change::Change;

@@ -77,7 +77,7 @@ fn correct_flow_completes_with_generated_events_and_has_no_violations() {
 fn unreleased_unit_after_cancel_is_detected() {
     let bug: fn(&mut State, &Command) = |state, command| {
         if let Command::Operator { action: OperatorAction::Cancel { .. }, .. } = command {
-            let lease = Lease { id: "kept".into(), holder: "x".into(), owner: Owner::Detached, since: Timestamp(0) };
+            let lease = Lease { id: "kept".into(), holder: "x".into(), owner: Owner::Detached, since: Timestamp(0), booking: None };
             state.pools.values_mut().for_each(|pool| _ = pool.leases.insert("A".into(), lease.clone()));
         }
     };

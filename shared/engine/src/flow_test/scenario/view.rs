@@ -16,13 +16,13 @@ const VALUE_LEN_MAX: usize = 160;
 pub fn expression_input(world: &World, names: &BTreeMap<Arc<str>, InstanceId>) -> Value {
     let state = &world.state;
     let credentials = state.credentials.values().filter(|credential| credential.revoked_at.is_none());
-    let units = state.pools.values().flat_map(|pool| &pool.leases);
+    let units = state.pools.values().flat_map(|pool| pool.held());
     Value::object([
         ("now", Value::from(world.at.to_rfc3339())),
         ("instances", Value::object(names.iter().map(|(name, id)| (name, Value::from(id.as_str()))))),
         ("credentials", Value::object(credentials.map(|credential| (&credential.holder, Value::from(credential.id.as_str()))))),
         ("visit", super::visits::to_value(world, None)),
-        ("units", Value::object(units.map(|(unit, lease)| (&lease.holder, Value::String(unit.clone()))))),
+        ("units", Value::object(units.map(|(unit, lease)| (&lease.holder, Value::from(unit))))),
     ])
 }
 

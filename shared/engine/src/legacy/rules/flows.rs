@@ -13,6 +13,11 @@ impl Rules {
         self.0 >= 4
     }
 
+    /// `resource.allocate` follows `period` and `unit`. Before, it ignored both.
+    pub fn pools_know_time(self) -> bool {
+        self.0 >= 4
+    }
+
     /// A sub-flow that runs in several buildings starts in that of its caller unless its input names one. Before, the task failed.
     pub fn sub_flows_inherit_their_building(self) -> bool {
         self.0 >= 4
