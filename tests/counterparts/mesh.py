@@ -4,6 +4,7 @@ import os
 import shutil
 import subprocess
 import sys
+import threading
 import time
 import urllib.request
 
@@ -31,17 +32,31 @@ class Mesh:
         ports = ','.join(str(first_port + offset) for offset in (0, 10, 20, 30))
         sites = [argument for site in SITES for argument in ('--site', site)]
         subprocess.run([binary, 'init', folder, *sites, '--ports', ports], check=True, stdout=subprocess.DEVNULL)
-        self.gateways = []
+        self.environment = {**os.environ, 'SPALLA_HTTP_CALLS__ALLOW_LOCAL': 'true', **settings}
+        self.restarting = threading.RLock()
         for site in SITES:
             os.makedirs(f'{folder}/{site}/secrets', exist_ok=True)
             for name, content in secrets.items():
                 with open(f'{folder}/{site}/secrets/{name}', 'w') as file:
                     file.write(content if isinstance(content, str) else json.dumps({'hosts': ['127.0.0.1'], **content}))
-            log = open(f'{folder}/{site}.log', 'w')
-            environment = {**os.environ, 'SPALLA_HTTP_CALLS__ALLOW_LOCAL': 'true', **settings}
-            command = [binary, 'run', '--config', f'{folder}/{site}/spalla.toml']
-            self.gateways.append(subprocess.Popen(command, stdout=log, stderr=log, env=environment))
+        self.start_gateways()
+
+    def start_gateways(self):
+        self.gateways = []
+        for site in SITES:
+            log = open(f'{self.folder}/{site}.log', 'a')
+            command = [self.binary, 'run', '--config', f'{self.folder}/{site}/spalla.toml']
+            self.gateways.append(subprocess.Popen(command, stdout=log, stderr=log, env=self.environment))
         wait_until('all gateways are voters of the mesh', self.is_complete, 120)
+
+    def kill_and_start(self):
+        """Commands of other threads wait meanwhile."""
+        with self.restarting:
+            for gateway in self.gateways:
+                gateway.kill()
+            for gateway in self.gateways:
+                gateway.wait()
+            self.start_gateways()
 
     def is_complete(self):
         assert all(gateway.poll() is None for gateway in self.gateways), f'a gateway has ended; see {self.folder}/*.log'
@@ -60,7 +75,8 @@ class Mesh:
     def run(self, *arguments):
         """The `data` that a command returns."""
         for _ in range(5):
-            done = subprocess.run(self.command(*arguments, '--json'), capture_output=True, text=True)
+            with self.restarting:
+                done = subprocess.run(self.command(*arguments, '--json'), capture_output=True, text=True)
             # A machine that is too busy. To apply the same files again is safe.
             if arguments[0] != 'apply' or not any(code in done.stdout for code in ('unknown-outcome', 'no-gateway', 'no-quorum')):
                 break
