@@ -20,6 +20,7 @@ mod feed;
 mod levels;
 mod login;
 mod odata;
+mod preparation;
 mod record;
 mod request;
 mod role_sources;
@@ -42,6 +43,7 @@ pub use example::{Example, ExampleResult, FeedExample, RecordedResponse, run_exa
 pub use feed::{FeedFailure, FeedPage, PageContext, is_greater};
 pub use levels::{ConnectionAccess, IdRange, OnDrift};
 pub use login::{Authentication, Login, NO_SECRET, TokenLogin};
+pub use preparation::{CompiledPreparation, Preparation, Prepared};
 pub use record::{FeedRecord, SkippedRecord};
 pub use request::{Answer, Body, CallContext, Failure, OutgoingRequest};
 pub use sequence_run::{Next, SequenceRun, StepFailure};
@@ -95,6 +97,9 @@ pub struct Connector {
     /// Expression over the response to `check`, for systems that report errors with status 200: false if the connection does not work.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub check_passed: Option<Arc<str>>,
+    /// Definitions in jq for all expressions of the operations.
+    #[serde(default, skip_serializing_if = "str::is_empty")]
+    pub functions: Arc<str>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub operations: BTreeMap<Arc<str>, Operation>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -256,9 +261,9 @@ pub struct Operation {
     /// JSON Schema of the arguments.
     #[serde(default = "any_object")]
     pub with: Value,
-    /// A request before the actual one, e.g. for a token against forged requests. Its cookies are sent with the next request.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub prepare: Option<Preparation>,
+    /// Requests before the actual one, e.g. for a token against forged requests. Their cookies are sent with the later requests.
+    #[serde(default, skip_serializing_if = "Vec::is_empty", with = "preparation::one_or_list")]
+    pub prepare: Vec<Preparation>,
     pub request: RequestTemplate,
     /// Required for POST and PATCH. The default for other methods is `safe`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -292,7 +297,11 @@ impl Operation {
     pub fn can_reach_people(&self) -> bool {
         let required = self.with.get("required").and_then(Value::as_array).unwrap_or_default();
         let has_arguments = required.len() == 2 && ["to", "text"].iter().all(|name| required.contains(&Value::from(*name)));
-        has_arguments && self.prepare.is_none() && !self.opens
+        has_arguments && self.prepare.is_empty() && !self.opens
+    }
+    /// Its own rules that end a call with an error.
+    pub fn error_rules(&self) -> impl Iterator<Item = &ErrorRule> {
+        self.prepare.iter().flat_map(|preparation| &preparation.refuses).chain(&self.errors)
     }
     /// What may happen after a response was lost.
     pub fn idempotency(&self) -> &Idempotency {
@@ -306,17 +315,6 @@ impl Operation {
 
 fn any_object() -> Value {
     Value::object([("type", Value::from("object"))])
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Preparation {
-    pub request: RequestTemplate,
-    /// Expression over `{status, headers, body}` that returns an object. Later requests of the call read it as `$prepared`.
-    pub keep: Arc<str>,
-    /// Expression over what was kept: the result of the call if nothing is left to do, and otherwise null.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub done: Option<Arc<str>>,
 }
 
 /// What the gateway does if it does not know whether a request was carried out.

@@ -37,6 +37,8 @@ pub const REVOCATION_OF_SIGNING_KEYS: u32 = 2;
 pub const CONNECTIONS: u32 = 2;
 /// Error rules of connectors and feeds; keys of records, closed and skipped records; alarms of connections.
 pub const CONNECTOR_RULES: u32 = 3;
+/// Several preparing requests of an operation, and `functions` for all operations of a connector.
+pub const CONNECTOR_STEPS: u32 = 4;
 /// Policies, and what instances remember for them.
 pub const POLICIES: u32 = 2;
 /// Logins of machines without a browser.
@@ -188,6 +190,8 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("connector", "result", 3),
     ("connector", "skipped", 3),
     ("connector", "token", 3),
+    ("connector", "explanation", 4),
+    ("connector", "refuses", 4),
     ("device", "inner", 3),
     ("device", "connection", 3),
     ("device", "locked_down*", 3),

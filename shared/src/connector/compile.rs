@@ -2,15 +2,15 @@
 
 pub(super) mod sequences;
 
+use super::errors::CompiledRule;
 use super::{
-    Connector, EVERY_MIN_MS, ErrorRule, Feed, Idempotency, Lookup, Method, Operation, Preparation, RecordKind, RequestTemplate,
-    TIMEOUT_MAX_MS,
+    CompiledPreparation, Connector, EVERY_MIN_MS, Feed, Idempotency, Lookup, Method, Operation, RecordKind, RequestTemplate, TIMEOUT_MAX_MS,
 };
 use crate::event::is_reserved;
 use crate::expression::Expression;
 use crate::json_pointer::join;
 use crate::schema;
-use crate::semantics::{CONNECTIONS, CONNECTOR_RULES};
+use crate::semantics::{CONNECTIONS, CONNECTOR_RULES, CONNECTOR_STEPS};
 use crate::time::parse_duration_ms;
 use crate::value::Value;
 use std::collections::BTreeMap;
@@ -18,8 +18,8 @@ use std::sync::Arc;
 
 /// Longest wait before a lookup, milliseconds.
 const SETTLE_MAX_MS: u64 = 10 * 60_000;
-const REQUEST_VARIABLES: [&str; 3] = ["call", "parameters", "prepared"];
-const RESPONSE_VARIABLES: [&str; 6] = ["call", "headers", "parameters", "prepared", "status", "with"];
+pub(super) const REQUEST_VARIABLES: [&str; 3] = ["call", "parameters", "prepared"];
+pub(super) const RESPONSE_VARIABLES: [&str; 6] = ["call", "headers", "parameters", "prepared", "status", "with"];
 const ANSWER_VARIABLES: [&str; 3] = ["headers", "parameters", "status"];
 const FEED_VARIABLES: [&str; 5] = ["cursor", "now", "page", "parameters", "zone"];
 const PAGE_VARIABLES: [&str; 7] = ["cursor", "headers", "now", "page", "parameters", "status", "zone"];
@@ -57,11 +57,9 @@ pub struct CompiledRequest {
 pub struct CompiledOperation {
     pub operation: Operation,
     pub request: CompiledRequest,
-    /// The request before, and what is kept of its response.
-    pub prepare: Option<(CompiledRequest, Option<Expression>)>,
+    pub prepare: Vec<CompiledPreparation>,
     pub lookup: Option<CompiledLookup>,
     pub(super) response: Option<Expression>,
-    pub(super) done: Option<Expression>,
     pub(super) errors: Rules,
     pub key_lifetime_ms: Option<u64>,
 }
@@ -101,8 +99,8 @@ pub struct CompiledLogin {
 /// The rules of the connector, and those of one operation or feed.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Rules {
-    pub common: Vec<(Expression, ErrorRule)>,
-    pub own: Vec<(Expression, ErrorRule)>,
+    pub common: Vec<CompiledRule>,
+    pub own: Vec<CompiledRule>,
 }
 
 impl CompiledConnector {
@@ -115,7 +113,7 @@ impl CompiledConnector {
             checker.report("/base", format!("`{{{name}}}` is optional, but the address needs it; give it a `default` instead"));
         }
         let logins = checker.logins(connector);
-        let errors = Rules { common: checker.rules("", &connector.errors, &ANSWER_VARIABLES), own: Vec::new() };
+        let errors = Rules { common: checker.rules("/errors", &connector.errors, &ANSWER_VARIABLES), own: Vec::new() };
         checker.common_rules = errors.clone();
         checker.headers("/headers", &connector.headers);
         for (name, value) in &connector.headers {
@@ -137,9 +135,7 @@ impl CompiledConnector {
             checker.request("/check", check, &REQUEST_VARIABLES)
         });
         let check_passed = checker.expression("/check_passed", connector.check_passed.as_ref(), &ANSWER_VARIABLES);
-        let operation =
-            |(name, operation): (&Arc<str>, &Operation)| (name.clone(), checker.operation(&join("/operations", name), operation));
-        let operations = connector.operations.iter().map(operation).collect();
+        let operations = checker.operations(connector);
         let feeds = connector.feeds.iter().map(|(name, feed)| (name.clone(), checker.feed(&join("/feeds", name), feed))).collect();
         let sequences = sequences::compile(&mut checker, connector);
         if checker.errors.is_empty() {
@@ -153,13 +149,18 @@ impl CompiledConnector {
         self.operations.get(name)
     }
 
-    /// The version for what the names of its keys do not show: keys and variables that version 2 knew only in other places.
+    /// The version for what the names of its keys do not show: keys and variables that earlier versions knew only in other places.
     pub fn semantics(&self) -> u32 {
+        let has_steps =
+            |operation: &Operation| operation.prepare.len() > 1 || operation.examples.iter().any(|example| example.prepare.len() > 1);
+        if !self.connector.functions.is_empty() || self.connector.operations.values().any(has_steps) {
+            return CONNECTOR_STEPS;
+        }
         let reads_more = |expression: &Option<Expression>, known: &[&str]| {
             expression.iter().flat_map(Expression::variables).any(|name| !known.contains(&name.as_str()))
         };
         let is_new_operation = |operation: &CompiledOperation| {
-            operation.prepare.iter().any(|(_, keep)| reads_more(keep, &[]))
+            operation.prepare.iter().any(|preparation| reads_more(&preparation.keep, &[]))
                 || operation.operation.examples.iter().any(|example| !example.headers.is_null())
         };
         let is_new_feed = |feed: &CompiledFeed| {
@@ -203,6 +204,8 @@ pub(super) fn placeholders(text: &str) -> impl Iterator<Item = &str> {
 pub(super) struct Checker {
     errors: Vec<ConnectorError>,
     common_rules: Rules,
+    /// Precedes each expression.
+    functions: Arc<str>,
 }
 
 impl Checker {
@@ -212,7 +215,7 @@ impl Checker {
 
     /// `None` if there is none, or if it has an error.
     pub(super) fn expression(&mut self, pointer: &str, source: Option<&Arc<str>>, variables: &[&str]) -> Option<Expression> {
-        match Expression::parse(source?) {
+        match Expression::parse_after(&self.functions, source?) {
             Ok(expression) => {
                 if let Some(unknown) = expression.variables().iter().find(|name| !variables.contains(&name.as_str())) {
                     self.report(pointer, format!("unknown variable `${unknown}`; available are ${}", variables.join(", $")));
@@ -252,6 +255,18 @@ impl Checker {
         CompiledRequest { template: template.clone(), query, body }
     }
 
+    fn operations(&mut self, connector: &Connector) -> BTreeMap<Arc<str>, CompiledOperation> {
+        self.functions = connector.functions.clone();
+        let errors_before = self.errors.len();
+        self.expression("/functions", Some(&".".into()), &REQUEST_VARIABLES[..2]);
+        // Otherwise every expression would repeat the mistake.
+        let checked = if self.errors.len() > errors_before { &BTreeMap::new() } else { &connector.operations };
+        let compile = |(name, operation): (&Arc<str>, &Operation)| (name.clone(), self.operation(&join("/operations", name), operation));
+        let operations = checked.iter().map(compile).collect();
+        self.functions = Arc::default();
+        operations
+    }
+
     pub(super) fn operation(&mut self, at: &str, operation: &Operation) -> CompiledOperation {
         for violation in schema::check(&operation.with).err().unwrap_or_default() {
             self.report(&format!("{at}/with{}", violation.pointer), violation.message);
@@ -265,20 +280,12 @@ impl Checker {
             );
             self.report(at, problem);
         }
-        let prepare = operation.prepare.as_ref().map(|Preparation { request, keep, .. }| {
-            let at = join(at, "prepare");
-            (
-                self.request(&join(&at, "request"), request, &REQUEST_VARIABLES[..2]),
-                self.expression(&join(&at, "keep"), Some(keep), &RESPONSE_VARIABLES),
-            )
-        });
+        let prepare = self.preparations(at, &operation.prepare);
         let lookup = match operation.idempotency() {
             Idempotency::Lookup(lookup) => Some(self.lookup(&join(at, "idempotency/lookup"), lookup, operation)),
             _ => None,
         };
-        let done = operation.prepare.as_ref().and_then(|prepare| prepare.done.as_ref());
-        let done = self.expression(&format!("{at}/prepare/done"), done, &["call", "parameters", "prepared", "with"]);
-        let errors = Rules { own: self.rules(at, &operation.errors, &RESPONSE_VARIABLES), ..self.common_rules.clone() };
+        let errors = Rules { own: self.rules(&join(at, "errors"), &operation.errors, &RESPONSE_VARIABLES), ..self.common_rules.clone() };
         for violation in schema::check(&operation.result).err().filter(|_| !operation.result.is_null()).unwrap_or_default() {
             self.report(&format!("{at}/result{}", violation.pointer), violation.message);
         }
@@ -287,7 +294,7 @@ impl Checker {
             self.report(&join(at, "key_lifetime"), "it needs `idempotency: { key: HEADER }`".into());
         }
         let response = self.expression(&join(at, "response"), operation.response.as_ref(), &RESPONSE_VARIABLES);
-        CompiledOperation { operation: operation.clone(), request, prepare, lookup, response, done, errors, key_lifetime_ms }
+        CompiledOperation { operation: operation.clone(), request, prepare, lookup, response, errors, key_lifetime_ms }
     }
 
     fn lookup(&mut self, at: &str, lookup: &Lookup, operation: &Operation) -> CompiledLookup {
@@ -362,7 +369,7 @@ impl Checker {
             deleted: self.expression(&join(at, "deleted"), feed.deleted.as_ref(), &PAGE_VARIABLES),
             key: self.expression(&join(at, "key"), feed.key.as_ref(), &PAGE_VARIABLES),
             closed: self.expression(&join(at, "closed"), feed.closed.as_ref(), &PAGE_VARIABLES),
-            errors: Rules { own: self.rules(at, &feed.errors, &PAGE_VARIABLES), ..self.common_rules.clone() },
+            errors: Rules { own: self.rules(&join(at, "errors"), &feed.errors, &PAGE_VARIABLES), ..self.common_rules.clone() },
         }
     }
 }

@@ -17,6 +17,9 @@ pub struct ErrorRule {
     /// For people: what is wrong, and what to do.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<Arc<str>>,
+    /// Expression that returns such a text, e.g. in the words of the system. If it returns none, `message` applies.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub explanation: Option<Arc<str>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

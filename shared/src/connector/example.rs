@@ -1,7 +1,7 @@
 //! Plays the recorded examples of a connector: no network, no secrets.
 
 use super::request::Body;
-use super::{Answer, CallContext, CompiledConnector, CompiledFeed, CompiledOperation, Failure, OutgoingRequest, PageContext};
+use super::{Answer, CallContext, CompiledConnector, CompiledFeed, CompiledOperation, Failure, OutgoingRequest, PageContext, Prepared};
 use crate::time::Timestamp;
 use crate::value::Value;
 use serde::{Deserialize, Serialize};
@@ -32,9 +32,12 @@ pub struct Example {
     /// The type of the error that the flow receives instead.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<Arc<str>>,
-    /// The response to `prepare`. `output`: what `keep` returns.
+    /// What people read about that error.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub prepare: Option<RecordedResponse>,
+    pub explanation: Option<Arc<str>>,
+    /// The responses to `prepare`. `output`: what is kept after each.
+    #[serde(default, skip_serializing_if = "Vec::is_empty", with = "super::preparation::one_or_list")]
+    pub prepare: Vec<RecordedResponse>,
     /// The response to the lookup after a lost response. `output`: the result that the flow receives; null if the request is sent again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lookup: Option<RecordedResponse>,
@@ -159,25 +162,22 @@ fn run_call(
         with: example.with.clone(),
         prepared: example.request.get("prepared").cloned().unwrap_or_default(),
     };
-    if let (Some(recorded), Some((prepare, _))) = (&example.prepare, &operation.prepare) {
-        let shown = describe(&connector.call_request(prepare, &call).map_err(none)?);
-        let problem = match operation.kept(&recorded.answer(), &call) {
-            Ok(kept) if recorded.output.is_null() || kept == recorded.output => {
-                call.prepared = kept;
-                None
+    for (recorded, preparation) in example.prepare.iter().zip(&operation.prepare) {
+        let shown = describe(&connector.call_request(&preparation.request, &call).map_err(none)?);
+        let answer = recorded.answer();
+        let ending = match operation.keep(preparation, &answer, &mut call) {
+            Ok(_) if !recorded.output.is_null() && call.prepared != recorded.output => {
+                Err(format!("`keep` returns {}, expected {}", call.prepared, recorded.output))
             }
-            Ok(kept) => Some(format!("`keep` returns {kept}, expected {}", recorded.output)),
-            Err(failure) if example.error.as_deref() == Some(name(&failure)) => return Ok(shown),
-            Err(failure) => Some(format!("`prepare`: {}", explain(failure, recorded.status))),
+            Ok(Prepared::Continue) => continue,
+            Ok(Prepared::Done(output)) if output == example.output && example.request.is_null() => Ok(()),
+            Ok(Prepared::Done(output)) => Err(format!("`done` returns {output} and nothing is sent, expected {}", example.output)),
+            Ok(Prepared::Refused { kind, explanation }) if example.error.as_ref() == Some(&kind) => example.compare_text(Some(explanation)),
+            Ok(Prepared::Refused { kind, explanation }) => Err(format!("`refuses` ends the call with the error `{kind}`: {explanation}")),
+            Err(failure) if example.error.as_deref() == Some(name(&failure)) => example.compare_text(operation.explanation(&answer, &call)),
+            Err(failure) => Err(format!("`prepare`: {}", explain(failure, recorded.status))),
         };
-        if let Some(problem) = problem {
-            return Err((shown, problem));
-        }
-        match operation.done(&call).map_err(none)? {
-            Some(output) if output == example.output && example.request.is_null() => return Ok(shown),
-            Some(output) => return Err((shown, format!("`done` returns {output} and nothing is sent, expected {}", example.output))),
-            None => {}
-        }
+        return ending.map(|()| shown.clone()).map_err(|problem| (shown, problem));
     }
     let request = connector.call_request(&operation.request, &call).map_err(none)?;
     let shown = describe(&request);
@@ -194,7 +194,10 @@ fn run_call(
             "the result is {output}, expected {}",
             expected.map_or_else(|| example.output.to_json(), |kind| format!("the error `{kind}`"))
         ),
-        Err(failure) if expected == Some(name(&failure)) => return Ok(shown),
+        Err(failure) if expected == Some(name(&failure)) => match example.compare_text(operation.explanation(&answer, &call)) {
+            Ok(()) => return Ok(shown),
+            Err(problem) => problem,
+        },
         Err(failure) => explain(failure, example.status),
     };
     Err((shown, problem))
@@ -242,8 +245,18 @@ fn explain(failure: Failure, status: u16) -> String {
     }
 }
 
+impl Example {
+    fn compare_text(&self, explanation: Option<String>) -> Result<(), String> {
+        let found = explanation.unwrap_or_default();
+        match self.explanation.as_deref() {
+            Some(expected) if expected != found => Err(format!("the explanation is `{found}`, expected `{expected}`")),
+            _ => Ok(()),
+        }
+    }
+}
+
 impl RecordedResponse {
-    fn answer(&self) -> Answer {
+    pub fn answer(&self) -> Answer {
         Answer { status: self.status, headers: self.headers.clone(), body: self.response.clone() }
     }
 }

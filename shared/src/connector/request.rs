@@ -88,7 +88,7 @@ impl CallContext {
         [("call", call), ("parameters", self.parameters.clone()), ("prepared", self.prepared.clone())]
     }
 
-    fn response_variables(&self, answer: &Answer) -> Vec<(&'static str, Value)> {
+    pub(super) fn response_variables(&self, answer: &Answer) -> Vec<(&'static str, Value)> {
         let response = [("with", self.with.clone()), ("status", Value::Int(answer.status.into())), ("headers", answer.headers.clone())];
         self.variables().into_iter().chain(response).collect()
     }
@@ -183,26 +183,6 @@ impl CompiledOperation {
         })
     }
 
-    /// What later requests of the call need from the response to the preparing one.
-    pub fn kept(&self, answer: &Answer, call: &CallContext) -> Result<Value, Failure> {
-        let Some((request, keep)) = &self.prepare else { return Ok(Value::Null) };
-        self.check_common_errors(answer, call)?;
-        let answer = request.decode(answer).map_err(Failure::Unreadable)?;
-        let variables = call.response_variables(&answer);
-        self.check_errors(&answer, &variables)?;
-        match keep {
-            Some(keep) => evaluate("keep", keep, &answer.to_value(), &variables).map_err(Failure::Unreadable),
-            None => Ok(Value::Null),
-        }
-    }
-
-    /// The result, if what was prepared shows that nothing is left to do.
-    pub fn done(&self, call: &CallContext) -> Result<Option<Value>, String> {
-        let Some(done) = &self.done else { return Ok(None) };
-        let result = evaluate("done", done, &call.prepared, &call.response_variables(&Answer::default()))?;
-        result.is_truthy().then(|| self.checked(result)).transpose()
-    }
-
     /// The result that the flow receives.
     pub fn result(&self, answer: &Answer, call: &CallContext) -> Result<Value, Failure> {
         self.check_common_errors(answer, call)?;
@@ -218,11 +198,19 @@ impl CompiledOperation {
         self.errors.common(answer, &call.parameters).or_else(own)?.message.as_deref()
     }
 
-    fn check_common_errors(&self, answer: &Answer, call: &CallContext) -> Result<(), Failure> {
+    /// What `explanation` of the rule that fits this response returns.
+    pub fn explanation(&self, answer: &Answer, call: &CallContext) -> Option<String> {
+        self.check_common_errors(answer, call).ok()?;
+        let answer = self.request.decode(answer).ok()?;
+        let variables = call.response_variables(&answer);
+        self.errors.find_own(&answer, &variables).ok()??.explain(&answer.body, &variables)
+    }
+
+    pub(super) fn check_common_errors(&self, answer: &Answer, call: &CallContext) -> Result<(), Failure> {
         self.errors.common(answer, &call.parameters).map_or(Ok(()), |rule| Err(rule.failure()))
     }
 
-    fn check_errors(&self, answer: &Answer, variables: &[(&'static str, Value)]) -> Result<(), Failure> {
+    pub(super) fn check_errors(&self, answer: &Answer, variables: &[(&'static str, Value)]) -> Result<(), Failure> {
         match self.errors.own(answer, variables).map_err(Failure::Unreadable)? {
             Some(rule) => Err(rule.failure()),
             None if answer.is_success() => Ok(()),
@@ -235,7 +223,7 @@ impl CompiledOperation {
         result.and_then(|result| self.checked(result)).map_err(Failure::Unreadable)
     }
 
-    fn checked(&self, result: Value) -> Result<Value, String> {
+    pub(super) fn checked(&self, result: Value) -> Result<Value, String> {
         if !self.operation.result.is_null()
             && let Err(violations) = schema::validate(&self.operation.result, &result)
         {

@@ -130,3 +130,27 @@ fn channels_fit_the_operation_that_sends() {
     assert!(check(&chat, "{ guard: { channel: a } }").unwrap_err().starts_with("/channels/guard: `send` does not accept this"));
     assert!(check(HEAD, "{ guard: {} }").unwrap_err().contains("cannot send messages"));
 }
+
+#[test]
+fn one_preparation_is_stored_as_before_and_several_need_a_newer_version() {
+    let step = "{ request: { path: /x }, keep: '{ a: 1 }' }";
+    let operation = |prepare: &str| format!("{HEAD}operations: {{ read: {{ request: {{ path: /y }}, prepare: {prepare} }} }}\n");
+    let (one, two) =
+        (connector(&operation(&format!("[ {step} ]"))).unwrap(), connector(&operation(&format!("[ {step}, {step} ]"))).unwrap());
+    let with_functions = connector(&format!("{}functions: 'def a: 1;'", operation(step))).unwrap();
+    assert_eq!([&one, &two, &with_functions].map(CompiledConnector::semantics), [2, 4, 4]);
+    assert!(serde_json::to_value(&*one.connector).unwrap()["operations"]["read"]["prepare"].is_object());
+    let stored = serde_json::to_string(&*two.connector).unwrap();
+    assert_eq!(serde_json::from_str::<Connector>(&stored).unwrap(), *two.connector);
+    for (text, expected) in [
+        (operation(&format!("[ {} ]", [step; 9].join(", "))), "at most 8"),
+        (format!("{}functions: '{}'", operation(step), "def a: 1; ".repeat(1_700)), "longer than 16384 bytes"),
+        (operation("{ request: { query: $prepared }, keep: . }"), "unknown variable `$prepared`"),
+        (operation("{ request: {}, keep: ., refuses: [ { when: ., means: try-again } ] }"), "replace `means` with `type`"),
+        (format!("{HEAD}errors: [ {{ when: ., type: a, explanation: . }} ]"), "`explanation` is for operations"),
+        (format!("{}functions: 'def a: $with;'", operation(step)), "unknown variable `$with`"),
+    ] {
+        let errors = connector(&text).unwrap_err();
+        assert!(errors.contains(expected), "{text}\n{errors}");
+    }
+}

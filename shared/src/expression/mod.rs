@@ -35,6 +35,8 @@ use std::sync::Arc;
 
 /// Longest source in bytes. Longer expressions are programs and belong in a function of the host.
 pub const SOURCE_MAX: usize = 4096;
+/// Bytes of the definitions that several expressions share.
+const FUNCTIONS_MAX: usize = 16 * 1024;
 
 /// A parsed expression. Cheap to clone. Two expressions are equal if their sources are.
 #[derive(Clone)]
@@ -113,9 +115,19 @@ pub fn builtin_names() -> std::collections::BTreeSet<String> {
 impl Expression {
     /// Parses an expression and checks its functions, labels, size and nesting.
     pub fn parse(source: &str) -> Result<Self, SyntaxError> {
+        Self::parse_after("", source)
+    }
+
+    /// Parses `source`, which can call the definitions in `functions`.
+    pub fn parse_after(functions: &str, source: &str) -> Result<Self, SyntaxError> {
         if source.len() > SOURCE_MAX {
             return Err(SyntaxError { message: format!("the expression is longer than {SOURCE_MAX} bytes"), line: 1, column: 1 });
         }
+        if functions.len() > FUNCTIONS_MAX {
+            return Err(SyntaxError { message: format!("the functions are longer than {FUNCTIONS_MAX} bytes"), line: 1, column: 1 });
+        }
+        let joined = (!functions.is_empty()).then(|| format!("{functions}\n{source}"));
+        let source = joined.as_deref().unwrap_or(source);
         let parsed = parse::parse_expression(source, prelude::prelude().names())?;
         let inner = Inner { source: source.into(), term: parsed.term, free: parsed.free.into(), semantics: parsed.semantics };
         Ok(Self { inner: Arc::new(inner) })

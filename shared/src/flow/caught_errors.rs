@@ -47,7 +47,7 @@ fn errors_of(plan: &Plan, id: TaskId, connections: &BTreeMap<Arc<str>, Option<Ar
         TaskKind::Call(Call::Function { function, .. }) => {
             let (connection, operation) = connection_call(function)?;
             let connector = connections.get(connection)?.as_ref()?;
-            let rules = connector.operations.get(operation)?.errors.iter().chain(&connector.errors);
+            let rules = connector.operations.get(operation)?.error_rules().chain(&connector.errors);
             raised.extend(rules.filter_map(|rule| rule.kind.clone()));
         }
         TaskKind::Call(_) | TaskKind::Run(_) => return None,

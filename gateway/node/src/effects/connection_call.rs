@@ -13,7 +13,8 @@ use super::context::ExecutorContext;
 use spalla_engine::state::effect::{Attempt, ConnectionRequest, Repeat};
 use spalla_engine::{Accepted, Command, Effect, Outcome};
 use spalla_shared::connector::{
-    CallContext, CompiledConnector, CompiledOperation, CompiledRequest, Connection, Failure, Idempotency, Meaning, OutgoingRequest, SEND,
+    CallContext, CompiledConnector, CompiledOperation, CompiledPreparation, CompiledRequest, Connection, Failure, Idempotency, Meaning,
+    OutgoingRequest, Prepared, SEND,
 };
 use spalla_shared::problem::{Problem, SPALLA_TYPE_BASE};
 use spalla_shared::value::Value;
@@ -208,19 +209,12 @@ impl Running<'_> {
         self.operation.found(lookup, &exchange.answer, &self.call).map_err(|failure| self.problem(failure, &exchange))
     }
 
-    /// Sends the request, and the preparing one before it.
+    /// Sends the request, and the preparing ones before it.
     async fn attempt(&mut self, until: Instant) -> Step {
         let cookies = match self.prepare(until).await {
             Ok(cookies) => cookies,
             Err(step) => return step,
         };
-        match self.operation.done(&self.call) {
-            Ok(None) => {}
-            Ok(Some(output)) => return Step::Finished(Outcome::Done { output }),
-            Err(reason) => {
-                return Step::Finished(failed(Problem::standard("configuration", 502, format!("`{}`: {reason}", self.request.function))));
-            }
-        }
         let mut request = match self.render(&self.operation.request) {
             Ok(request) => request,
             Err(problem) => return Step::Finished(failed(problem)),
@@ -232,10 +226,10 @@ impl Running<'_> {
             Ok(exchange) => match self.result(&exchange).await {
                 Ok(output) => Step::Finished(Outcome::Done { output }),
                 // "It exists already", because an earlier attempt was carried out. After a single attempt, it is that of somebody else.
-                Err(_) if matches!(exchange.answer.status, 400 | 409 | 412 | 422) && self.look_at.is_some() => {
+                Err(failure) if matches!(exchange.answer.status, 400 | 409 | 412 | 422) && self.look_at.is_some() => {
                     match self.look_up(until).await {
                         Ok(Some(output)) => Step::Finished(Outcome::Done { output }),
-                        Ok(None) => self.refused(Failure::Status, &exchange, true),
+                        Ok(None) => self.refused(failure, &exchange, true),
                         Err(problem) => Step::Uncertain(problem, Duration::ZERO),
                     }
                 }
@@ -260,21 +254,38 @@ impl Running<'_> {
             .map_err(|error| Failure::Unreadable(error.to_string()))?
     }
 
-    /// Sends the preparing request, if there is one, and returns its cookies. It changes nothing, so it can be repeated whatever happens.
+    /// Sends the preparing requests, and returns their cookies. They can be repeated whatever happens. `Err`: this attempt has ended.
     async fn prepare(&mut self, until: Instant) -> Result<Vec<String>, Step> {
-        let Some((prepare, _)) = &self.operation.prepare else { return Ok(Vec::new()) };
         self.call.prepared = Value::Null;
-        let request = self.render(prepare).map_err(|problem| Step::Finished(failed(problem)))?;
-        let exchange = match self.send(&request, &[], until).await {
+        let mut cookies = Vec::new();
+        for preparation in &self.operation.prepare {
+            if let Err(step) = self.prepare_one(preparation, &mut cookies, until).await {
+                self.call.prepared = Value::Null;
+                return Err(step);
+            }
+        }
+        Ok(cookies)
+    }
+
+    async fn prepare_one(&mut self, preparation: &CompiledPreparation, cookies: &mut Vec<String>, until: Instant) -> Result<(), Step> {
+        let request = self.render(&preparation.request).map_err(|problem| Step::Finished(failed(problem)))?;
+        let exchange = match self.send(&request, cookies, until).await {
             Ok(exchange) => exchange,
             Err(ExchangeError::Refused(problem) | ExchangeError::Unusable(problem)) => return Err(Step::Finished(failed(problem))),
             Err(ExchangeError::Unreachable(problem) | ExchangeError::Lost(problem)) => return Err(Step::Retry(problem, None)),
         };
-        match self.operation.kept(&exchange.answer, &self.call) {
-            Ok(kept) => self.call.prepared = kept,
+        match self.operation.keep(preparation, &exchange.answer, &mut self.call) {
+            Ok(Prepared::Continue) => {}
+            Ok(Prepared::Done(output)) => return Err(Step::Finished(Outcome::Done { output })),
+            Ok(Prepared::Refused { kind, explanation }) => {
+                let detail = format!("`{}`: {explanation}", self.request.function);
+                return Err(Step::Finished(failed(Problem::spalla(&kind, 422, detail))));
+            }
             Err(failure) => return Err(self.refused(failure, &exchange, false)),
         }
-        Ok(exchange.cookies)
+        cookies.retain(|earlier| !exchange.cookies.iter().any(|new| new.split('=').next() == earlier.split('=').next()));
+        cookies.extend(exchange.cookies);
+        Ok(())
     }
 
     /// `may_have_acted`: the request changes something.
@@ -300,7 +311,10 @@ impl Running<'_> {
         let status = exchange.answer.status;
         let reason = self.operation.message(&exchange.answer, &self.call).unwrap_or(&exchange.excerpt);
         let excerpt = if reason.is_empty() { String::new() } else { format!(": {reason}") };
-        let detail = format!("`{}`: the system responded with status {status}{excerpt}", self.request.function);
+        // A response that contains a secret has no excerpt, and nothing else may quote it either.
+        let explanation = if exchange.excerpt.is_empty() { None } else { self.operation.explanation(&exchange.answer, &self.call) };
+        let explanation = explanation.unwrap_or_else(|| format!("the system responded with status {status}{excerpt}"));
+        let detail = format!("`{}`: {explanation}", self.request.function);
         match failure {
             Failure::Declared(kind) => Problem::spalla(&kind, status.into(), detail),
             Failure::Unreadable(reason) => {

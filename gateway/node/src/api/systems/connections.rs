@@ -177,7 +177,7 @@ fn operations(connection: &Connection, connector: &Connector) -> Vec<ConnectionO
         function: format!("{}.{name}", connection.name),
         title: operation.title.to_string(),
         with: (&operation.with).into(),
-        errors: operation.errors.iter().chain(&connector.errors).filter_map(|rule| rule.kind.as_deref().map(Into::into)).collect(),
+        errors: operation.error_rules().chain(&connector.errors).filter_map(|rule| rule.kind.as_deref().map(Into::into)).collect(),
         reads_only: operation.is_read(),
         opens: operation.opens,
         idempotency: operation.idempotency().clone(),

@@ -2,13 +2,13 @@
 
 use super::super::outcome_of;
 use super::bench::{Bench, System};
-use super::{FALSE_SUCCESSES, LIBRARY, example_call, is_directory, preparation, require, run_all, trouble};
+use super::{FALSE_SUCCESSES, LIBRARY, example_call, is_directory, require, run_all, trouble};
 use crate::effects::channels::Channels;
 use crate::effects::test_support::STEP_TIMEOUT;
 use spalla_consensus::Group;
 use spalla_engine::state::effect::{ConnectionRequest, Repeat};
 use spalla_engine::{EffectClass, Outcome, Request};
-use spalla_shared::connector::{Answer, CompiledConnector, CompiledOperation};
+use spalla_shared::connector::{Answer, CompiledConnector, CompiledOperation, CompiledPreparation};
 use spalla_shared::problem::SPALLA_TYPE_BASE;
 use spalla_shared::value::Value;
 
@@ -29,24 +29,24 @@ impl<'a> Trial<'a> {
         let result = Answer { status: example.status, headers: example.headers, body: example.response };
         let system = bench.connect(&compiled.connector, &[], move |_| result.clone()).await;
         let trial = Self { bench, compiled, name, operation, system };
-        if let Some(prepared) = preparation(operation) {
-            trial.system.disturb_if(usize::MAX, prepared, trial.is_preparation());
+        for (preparation, recorded) in operation.prepare.iter().zip(&operation.operation.examples[0].prepare) {
+            trial.system.disturb_if(usize::MAX, recorded.answer(), trial.is_one_of(std::slice::from_ref(preparation)));
         }
         trial
     }
 
-    fn is_preparation(&self) -> impl Fn(&Value) -> bool + Send + use<> {
+    fn is_one_of(&self, preparations: &[CompiledPreparation]) -> impl Fn(&Value) -> bool + Send + use<> {
         let call = example_call(&self.compiled.connector, self.operation, "");
-        let expected = self.operation.prepare.as_ref().map(|(request, _)| self.compiled.call_request(request, &call).unwrap());
+        let expected: Vec<_> = preparations.iter().map(|one| self.compiled.call_request(&one.request, &call).unwrap()).collect();
         move |request| {
             let has = |key: &str, text: &str| request.get(key).and_then(Value::as_str) == text.split('?').next();
-            expected.as_ref().is_some_and(|expected| has("method", expected.method.as_str()) && has("path", &expected.url))
+            expected.iter().any(|expected| has("method", expected.method.as_str()) && has("path", &expected.url))
         }
     }
 
     /// The actual request meets this trouble `count` times.
     async fn call(&self, count: usize, name: &str, repeat: Repeat) -> Outcome {
-        let (connector, is_preparation) = (&self.compiled.connector, self.is_preparation());
+        let (connector, is_preparation) = (&self.compiled.connector, self.is_one_of(&self.operation.prepare));
         self.system.disturb_if(count, trouble(name), move |request| !is_preparation(request));
         let request = ConnectionRequest {
             function: format!("{}.{}", self.system.name, self.name).into(),

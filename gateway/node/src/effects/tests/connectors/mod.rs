@@ -8,6 +8,7 @@ mod calls;
 mod checks;
 mod directory;
 mod feeds;
+mod receipts;
 mod sequences;
 mod text;
 
@@ -96,15 +97,10 @@ fn example_call(connector: &Connector, operation: &CompiledOperation, url: &str)
         with,
         prepared: Value::Null,
     };
-    if let Some(answer) = preparation(operation) {
-        call.prepared = operation.kept(&answer, &call).unwrap();
+    for (preparation, recorded) in operation.prepare.iter().zip(&operation.operation.examples[0].prepare) {
+        operation.keep(preparation, &recorded.answer(), &mut call).unwrap();
     }
     call
-}
-
-fn preparation(operation: &CompiledOperation) -> Option<Answer> {
-    let recorded = operation.operation.examples[0].prepare.clone()?;
-    Some(Answer { status: recorded.status, headers: recorded.headers, body: recorded.response })
 }
 
 /// From `{status, headers, body}`, each of which is optional.

@@ -57,7 +57,7 @@ fn problem(compiled: &CompiledConnector, operation: &CompiledOperation, argument
         .map(|value| Value::object(others().filter(|(name, _)| *name != argument).chain([(argument, value)])))
         .find(|with| operation.check_arguments(with).is_ok())?;
     let call = CallContext { with, ..usual.clone() };
-    let (prepare, lookup) = (operation.prepare.iter().map(|(request, _)| request), operation.lookup.iter().map(|lookup| &lookup.request));
+    let (prepare, lookup) = (operation.prepare.iter().map(|one| &one.request), operation.lookup.iter().map(|lookup| &lookup.request));
     prepare.chain([&operation.request]).chain(lookup).find_map(|template| match compiled.call_request(template, &call) {
         Ok(request) => escapes(&request, &text, sign).then(|| format!("{sign:?} is not escaped")),
         Err(problem) => Some(format!("{sign:?} is accepted, but {problem}")),
