@@ -20,6 +20,13 @@ pub fn folded(text: &str) -> String {
     DecomposingNormalizerBorrowed::new_nfd().normalize(&lower).chars().filter_map(plain).collect()
 }
 
+/// As [`folded`], and without blanks and hyphens: `mul305` for `MU-L 305`.
+pub fn compact(text: &str) -> String {
+    let mut text = folded(text);
+    text.retain(|letter| !letter.is_whitespace() && letter != '-');
+    text
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

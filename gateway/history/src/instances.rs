@@ -8,6 +8,7 @@ use rusqlite::types::Value as Sql;
 use rusqlite::{Transaction, params, params_from_iter};
 use spalla_engine::record::{InstanceStatus, RecordBody};
 use spalla_shared::id::{Actor, GroupId, InstanceId};
+use spalla_shared::search_text::compact;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::cmp::Reverse;
@@ -184,7 +185,7 @@ fn select(view: &View, filter: &InstanceFilter) -> rusqlite::Result<(Vec<Instanc
 /// The same as [`conditions`], for a row that is not in the file yet.
 fn matches(filter: &InstanceFilter, row: &InstanceRow) -> bool {
     let InstanceFilter { group, status, ended, flow_part, flows, namespace, name, business_key, .. } = filter;
-    let InstanceFilter { started_before, before, visible, started_by_person, .. } = filter;
+    let InstanceFilter { key_part, started_before, before, visible, started_by_person, .. } = filter;
     let flow = format!("{}/{}", row.namespace, row.name);
     group.as_ref().is_none_or(|group| row.group == *group)
         && status.as_ref().is_none_or(|status| row.status == *status)
@@ -194,6 +195,7 @@ fn matches(filter: &InstanceFilter, row: &InstanceRow) -> bool {
         && namespace.as_ref().is_none_or(|namespace| row.namespace == *namespace)
         && name.as_ref().is_none_or(|name| row.name == *name)
         && (business_key.is_none() || row.business_key == *business_key)
+        && key_part.as_ref().is_none_or(|part| row.business_key.as_deref().is_some_and(|key| compact(key).contains(part)))
         && started_by_person.as_ref().is_none_or(|actor| row.started_by == *actor && actor.as_str().starts_with("user:"))
         && started_before.is_none_or(|at| row.started_at < at)
         && visible
@@ -215,6 +217,7 @@ fn conditions(filter: &InstanceFilter) -> Where {
     conditions.and("namespace = ?", filter.namespace.clone());
     conditions.and("name = ?", filter.name.clone());
     conditions.and("business_key = ?", filter.business_key.clone());
+    conditions.and("instr(compact(business_key), ?) > 0", filter.key_part.clone());
     // With the condition of the index `instances_by_person`.
     conditions.and("started_by = ? AND instr(started_by, 'user:') = 1", filter.started_by_person.as_ref().map(ToString::to_string));
     conditions.and("started_at < ?", filter.started_before.map(Timestamp::millis));

@@ -119,6 +119,8 @@ pub struct InstanceFilter {
     /// Name of the flow.
     pub name: Option<String>,
     pub business_key: Option<String>,
+    /// Any part of the business key, in the form of `search_text::compact`.
+    pub key_part: Option<String>,
     /// Exclusive.
     pub started_before: Option<Timestamp>,
     pub before: Option<(Timestamp, InstanceId)>,

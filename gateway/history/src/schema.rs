@@ -1,6 +1,8 @@
 //! The database schema, and functions to open the file.
 
 use super::{HistoryError, indexes, sizes};
+use rusqlite::functions::FunctionFlags;
+use spalla_shared::search_text;
 use rusqlite::{Connection, OpenFlags, OptionalExtension};
 use spalla_shared::id::GroupId;
 use std::collections::BTreeMap;
@@ -197,6 +199,7 @@ pub fn open_for_writing(path: &Path) -> Result<Connection, HistoryError> {
     let file = |error| HistoryError::File { path: path.into(), error };
     let connection = Connection::open(path).map_err(file)?;
     connection.busy_timeout(BUSY_TIMEOUT).map_err(file)?;
+    add_functions(&connection).map_err(file)?;
     // NORMAL: a commit does not fsync. Records that a power failure destroys are still in the Raft log, which is purged only after
     // `flush`, and `flush` does an fsync.
     // `auto_vacuum` has an effect on new files only.
@@ -256,6 +259,7 @@ pub fn open_for_reading(path: &Path) -> Result<Connection, HistoryError> {
     let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let connection = Connection::open_with_flags(path, flags).map_err(file)?;
     connection.busy_timeout(BUSY_TIMEOUT).map_err(file)?;
+    add_functions(&connection).map_err(file)?;
     connection.pragma_update(None, "cache_size", -READER_CACHE_SIZE).map_err(file)?;
     // An older file, for example of a backup, is read as if it had the later tables, and nothing in them.
     let missing_tables = match format(&connection).map_err(file)? {
@@ -271,6 +275,12 @@ pub fn open_for_reading(path: &Path) -> Result<Connection, HistoryError> {
         connection.execute_batch(view).map_err(file)?;
     }
     Ok(connection)
+}
+
+/// For queries only: a file whose schema names them could not be opened by other programs.
+fn add_functions(connection: &Connection) -> rusqlite::Result<()> {
+    let flags = FunctionFlags::SQLITE_UTF8 | FunctionFlags::SQLITE_DETERMINISTIC;
+    connection.create_scalar_function("compact", 1, flags, |call| Ok(call.get::<Option<String>>(0)?.as_deref().map(search_text::compact)))
 }
 
 fn instances_have(connection: &Connection, column: &str) -> rusqlite::Result<bool> {

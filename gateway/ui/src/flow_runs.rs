@@ -17,6 +17,7 @@ use spalla_api::flows::requests::ShowMilestones;
 use spalla_api::flows::versions::{FlowQuery, ListFlows};
 use spalla_api::{ErrorCode, Time};
 use spalla_shared::id::InstanceId;
+use spalla_shared::search_text::compact;
 use std::collections::BTreeMap;
 
 /// Instances on one page.
@@ -50,12 +51,18 @@ async fn instances(client: Client, Query(query): Query<InstancesQuery>) -> Resul
     let selected = InstanceQuery {
         status: Some(status.into()),
         flow: given(&query.flow),
-        key: given(&query.key),
+        search: given(query.key.trim()),
         limit: Some(PAGE_LEN),
         after: query.after.as_deref().and_then(given),
         ..InstanceQuery::default()
     };
-    let instances = client.call(ListInstances { query: selected }).await?;
+    let mut instances = client.call(ListInstances { query: selected.clone() }).await?;
+    // An older gateway ignores `search`, and knows only the exact key.
+    if let Some(part) = selected.search.as_deref().map(compact)
+        && instances.data.iter().any(|instance| !instance.business_key.as_deref().is_some_and(|key| compact(key).contains(&part)))
+    {
+        instances = client.call(ListInstances { query: InstanceQuery { key: selected.search.clone(), search: None, ..selected } }).await?;
+    }
     if let Some(newest) = instances.data.first().filter(|_| query.latest) {
         return Ok(Redirect::to(&format!("/flows/instances/{}?steps=open", segment(newest.id.as_str()))).into_response());
     }

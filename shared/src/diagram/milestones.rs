@@ -107,12 +107,17 @@ impl MilestoneState {
 }
 
 impl Milestone {
+    /// Whether the task at this JSON pointer is one of its tasks, or inside one.
+    pub fn includes(&self, reference: &str) -> bool {
+        self.tasks.iter().any(|task| task.contains(reference))
+    }
+
     fn progress(&self, trace: &[TraceLine]) -> Progress {
         let empty = |state| Progress { title: self.title.clone(), state, at: None, by: None, result: None, comment: None, next: None };
         let mut step = empty(MilestoneState::Waiting);
         for line in trace {
             let text = |key: &str| line.data.get(key).and_then(Value::as_str).map(str::to_owned);
-            if line.event == "answered" && self.tasks.iter().any(|task| task.contains(line.reference)) {
+            if line.event == "answered" && self.includes(line.reference) {
                 step.by = text("by");
             }
             let Some(task) = self.tasks.iter().find(|task| task.reference == line.reference) else { continue };

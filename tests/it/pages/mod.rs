@@ -23,6 +23,7 @@ mod pools;
 mod records;
 mod requests;
 mod roles;
+mod running_flows;
 mod settings;
 mod setup;
 mod visits;

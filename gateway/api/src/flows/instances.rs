@@ -61,6 +61,8 @@ pub struct InstanceQuery {
     pub form: Option<String>,
     /// Exact business key.
     pub key: Option<String>,
+    /// Any part of the business key. Capitals, accents, blanks and hyphens do not matter. Older gateways ignore it.
+    pub search: Option<String>,
     /// RFC 3339.
     pub started_before: Option<String>,
     /// `next` of the previous page.
@@ -90,6 +92,9 @@ pub struct InstanceItem {
     pub started_by: Actor,
     /// The current task of each token.
     pub positions: Vec<InstancePosition>,
+    /// The titles of the milestones that it has begun and not finished.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub pending_milestones: Vec<String>,
     /// Why it needs an operator.
     pub incident: Option<InstanceIncident>,
     /// The instance that awaits this one.

@@ -23,7 +23,7 @@ fn entries() -> Vec<Arc<Entry>> {
         let one_of = |texts: [&'static str; 3]| texts[number as usize % 3];
         let flow = FlowKey { namespace: one_of(["a", "a", "b"]).into(), name: one_of(["x", "y", "y"]).into(), version: "1.0.0".into() };
         let by = Actor::new(["system", "user:anna", "user:anna", "user:ben"][number as usize % 4]);
-        let business_key = (number % 4 > 0).then(|| one_of(["k", "l", "m"]).into());
+        let business_key = (number % 4 > 0).then(|| one_of(["k", "MÜ-L 305", "m"]).into());
         if number % 5 > 0 {
             let started = RecordBody::InstanceStarted { instance: id(number), flow, business_key, input: Value::Int(1), by };
             entries.push(entry(2 * number + 1, number, started));
@@ -56,6 +56,7 @@ fn filters() -> Vec<InstanceFilter> {
         InstanceFilter { namespace: text("b"), ..all() },
         InstanceFilter { name: text("x"), ..all() },
         InstanceFilter { business_key: text("k"), ..all() },
+        InstanceFilter { key_part: text("ul30"), ..all() },
         InstanceFilter { started_before: Some(Timestamp(7)), ..all() },
         InstanceFilter { before: Some((Timestamp(7), id(11))), ..all() },
         InstanceFilter { started_by_person: Some("user:anna".into()), ..all() },

@@ -24,12 +24,14 @@ use spalla_engine::core::permission::Place;
 use spalla_engine::record::InstanceStatus;
 use spalla_engine::state::instance::Instance;
 use spalla_history::{InstanceFilter, InstanceRow};
+use spalla_shared::diagram::milestones;
+use spalla_shared::search_text::compact;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{GroupId, InstanceId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value as FlowValue;
 use spalla_shared::verb::Verb;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Maximum number of trace entries in the response of [`show`].
@@ -55,6 +57,7 @@ async fn list(app: App, principal: Principal, ListInstances { query }: ListInsta
     let flows = query.form.as_deref().map(with_form);
     let include_running = matches!(status_filter, "running" | "suspended" | "incident" | "all");
     let include_finished = !matches!(status_filter, "running" | "suspended" | "incident");
+    let key_part = query.search.as_deref().map(compact);
     let sight = Sight::of(&app, &principal);
     let (mut items, mut total, mut has_more) = (Vec::new(), 0, false);
     if include_running {
@@ -66,6 +69,7 @@ async fn list(app: App, principal: Principal, ListInstances { query }: ListInsta
             };
             status
                 && query.key.as_deref().is_none_or(|key| instance.business_key.as_deref() == Some(key))
+                && key_part.as_ref().is_none_or(|part| instance.business_key.as_deref().is_some_and(|key| compact(key).contains(part)))
                 && started_before.is_none_or(|before| instance.started_at < before)
                 && query.flow.as_deref().is_none_or(|part| instance.flow.to_string().contains(part))
                 && flows.as_ref().is_none_or(|flows| flows.contains(&instance.flow.full_name()))
@@ -97,6 +101,7 @@ async fn list(app: App, principal: Principal, ListInstances { query }: ListInsta
             flow_part: query.flow.clone(),
             flows,
             business_key: query.key.clone(),
+            key_part,
             started_before,
             before,
             visible: sight.of_history(),
@@ -129,6 +134,7 @@ async fn list(app: App, principal: Principal, ListInstances { query }: ListInsta
     let next = items.last().filter(|_| has_more).map(|(at, item)| format!("{},{}", at.millis(), item.id));
     let mut items: Vec<InstanceItem> = items.into_iter().map(|(_, item)| item).collect();
     add_names(&app, &principal, &mut items);
+    add_milestones(&app, &mut items);
     let without_sites = app.sites_missing_in_list(&group_query, |site| sight.views(Some(site)));
     Ok(Page { without_sites, ..pagination::page(&app, items, total, next) })
 }
@@ -144,10 +150,25 @@ fn add_names(app: &App, principal: &Principal, items: &mut [InstanceItem]) {
     }
 }
 
+fn add_milestones(app: &App, items: &mut [InstanceItem]) {
+    let mesh = app.group.state().read();
+    let of_flow = |flow: &str| {
+        let plan = mesh.all_plans().find(|plan| plan.key.to_string() == flow)?;
+        Some(milestones::of(&mesh.flow(&plan.key)?.document))
+    };
+    let mut by_flow = BTreeMap::new();
+    for item in items.iter_mut().filter(|item| !item.positions.is_empty()) {
+        let all = by_flow.entry(item.flow.clone()).or_insert_with(|| of_flow(&item.flow).unwrap_or_default());
+        let pending = all.iter().filter(|milestone| item.positions.iter().any(|position| milestone.includes(&position.reference)));
+        item.pending_milestones = pending.map(|milestone| milestone.title.clone()).collect();
+    }
+}
+
 async fn show(app: App, principal: Principal, ShowInstance { id }: ShowInstance) -> Result<Read<InstanceDetails>, ApiError> {
     let seen = Sight::of(&app, &principal).instance(&app, &id).await?;
     let (_, mut data) = details(&seen)?;
     add_names(&app, &principal, std::slice::from_mut(&mut data.instance));
+    add_milestones(&app, std::slice::from_mut(&mut data.instance));
     if seen.sees_data {
         let trace = app.history.trace(id, None, TRACE_LEN_MAX).await.map_err(|error| ApiError::internal(error.to_string()))?;
         (data.trace, data.trace_cut) = (Some(trace.rows.iter().map(trace_entry).collect()), trace.next.is_some());
@@ -244,6 +265,7 @@ fn running_row(group: &GroupId, instance: &Instance) -> InstanceItem {
         business_name: None,
         started_by: instance.started_by.clone(),
         positions: positions.collect(),
+        pending_milestones: Vec::new(),
         incident,
         parent: instance.parent.as_ref().and_then(|parent| parent.instance()).cloned(),
         input: None,
@@ -264,6 +286,7 @@ fn finished_row(row: &InstanceRow) -> InstanceItem {
         business_name: None,
         started_by: row.started_by.clone(),
         positions: Vec::new(),
+        pending_milestones: Vec::new(),
         incident: None,
         parent: None,
         input: Some((&row.input).into()),

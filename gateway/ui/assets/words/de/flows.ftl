@@ -67,6 +67,7 @@ done-flow-deployed = Der Ablauf ist in Betrieb.
 done-flow-checked = Der Ablauf kann in Betrieb gehen.
 instances-title = Laufende Vorgänge
 instances-none = Kein Vorgang passt.
+instance-pending = Ausstehend: { $milestones }
 instance-key = Besuch, Kennzeichen oder anderer Schlüssel
 instance-running = Läuft
 instance-suspended = Angehalten

@@ -67,6 +67,7 @@ done-flow-deployed = The flow is deployed.
 done-flow-checked = The flow can be deployed.
 instances-title = Running flows
 instances-none = No flow matches.
+instance-pending = Pending: { $milestones }
 instance-key = Visit, number plate or other key
 instance-running = Running
 instance-suspended = Paused
