@@ -130,6 +130,11 @@ impl Client {
         ApiRefusal { status: error.status.as_u16(), code: error.code, message, details: error.details }
     }
 
+    /// Scheme, host and port, as the browser has them.
+    pub fn origin(&self) -> Option<String> {
+        Some(format!("{}://{}", if self.is_secure { "https" } else { "http" }, self.host.as_ref()?.to_str().ok()?))
+    }
+
     /// Whether the browser uses the host and port of `url`.
     pub fn is_at(&self, url: &str) -> bool {
         // Browsers omit the usual port.

@@ -69,6 +69,7 @@ mod pools;
 mod problem_list;
 mod problems;
 mod qr;
+mod registers;
 mod reports;
 mod requests;
 mod resource_forms;
@@ -163,6 +164,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(muster::routes())
         .merge(muster_links::routes())
         .merge(muster_reports::routes())
+        .merge(registers::routes())
         .merge(reports::routes())
         .merge(organisation::routes())
         .merge(passkeys::routes())

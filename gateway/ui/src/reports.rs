@@ -10,7 +10,7 @@ use axum::response::Response;
 use axum::routing::get;
 use jiff::ToSpan;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
+use serde_json::{Value, json};
 use spalla_api::records::activity::{ActivityLine, ActivityReportQuery, ShowActivityReport};
 
 /// The periods that one click chooses, in days until today.
@@ -43,11 +43,14 @@ async fn show(client: Client, Query(choice): Query<Choice>) -> Result<Response, 
         Err(refusal) if refusal.status == 404 => (None, Some(text(&client.language, "activity-not-served", &[]))),
         Err(refusal) => return Err(refusal.into()),
     };
-    let zone = jiff::tz::TimeZone::get(&client.zone(given(&choice.site).as_deref()).await?).unwrap_or(jiff::tz::TimeZone::UTC);
-    let today = jiff::Timestamp::now().to_zoned(zone).date();
-    let periods = PERIODS
-        .map(|days| json!({ "days": days, "from": today.saturating_sub((days - 1).days()).to_string(), "until": today.to_string() }));
+    let periods = periods(&client.zone(given(&choice.site).as_deref()).await?);
     client.page("pages/reports.html", json!({ "report": report, "problem": problem, "choice": choice, "periods": periods })).await
+}
+
+/// The periods that one click chooses, each with `days`, `from` and `until`. The first is today.
+pub fn periods(zone: &str) -> [Value; 4] {
+    let today = jiff::Timestamp::now().to_zoned(jiff::tz::TimeZone::get(zone).unwrap_or(jiff::tz::TimeZone::UTC)).date();
+    PERIODS.map(|days| json!({ "days": days, "from": today.saturating_sub((days - 1).days()).to_string(), "until": today.to_string() }))
 }
 
 async fn download(client: Client, Query(choice): Query<Choice>) -> Result<Response, PageError> {

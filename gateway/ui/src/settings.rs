@@ -24,10 +24,11 @@ use spalla_shared::id::{Actor, WorkItemId};
 use spalla_shared::verb::Verb;
 
 /// The kinds of resources that the overview counts, for those who may change them.
-const COUNTED: [(&str, Verb); 6] = [
+const COUNTED: [(&str, Verb); 7] = [
     ("area", Verb::Devices),
     ("pool", Verb::Devices),
     ("printer", Verb::Devices),
+    ("register", Verb::Flows),
     ("connection", Verb::Connections),
     ("webhook", Verb::Connections),
     ("client", Verb::Connections),

@@ -55,6 +55,10 @@ fn load() -> Environment<'static> {
     environment.add_filter("day_time", |state: &State, at: Value| times::day_time(&at, &zone(state)));
     environment.add_filter("time_at", time_at);
     environment.add_filter("form_time", |state: &State, at: Value| times::form_time(&at, &zone(state)));
+    environment.add_filter("time_span", |state: &State, millis: Option<u64>| {
+        millis.map(|millis| times::span(&language(state), millis)).unwrap_or_default()
+    });
+    environment.add_filter("time_since", |state: &State, at: Value, end: Option<Value>| times::since(&language(state), &at, end.as_ref()));
     environment.add_filter("iso", |at: Value| times::iso(&at));
     environment.add_function("period", |state: &State, from: Value, until: Value, is_daily: Value| {
         times::period(&language(state), from.as_str(), until.as_str(), is_daily.is_true(), &zone(state))

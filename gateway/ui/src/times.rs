@@ -1,6 +1,6 @@
 //! Times as people in a building read them: in its time zone.
 
-use super::translations::text;
+use super::translations::{counted, text};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
 use minijinja::Value;
@@ -44,6 +44,27 @@ pub fn period(language: &str, from: Option<&str>, until: Option<&str>, is_daily:
         }
         (from, until) => [from, until].iter().flatten().map(|at| format!("{}, {}", day(at), hour(at))).collect::<Vec<_>>().join(" – "),
     }
+}
+
+/// A length of time in its two largest units, rounded down: `45 s`, `12 min`, `1 h 30 min`, `2 days 3 h`.
+pub fn span(language: &str, millis: u64) -> String {
+    let part = |unit: &str, count: u64| counted(language, &format!("time-span-{unit}"), count);
+    let (seconds, minutes, hours) = (millis / 1000, millis / 60_000, millis / 3_600_000);
+    match (hours / 24, hours % 24, minutes % 60) {
+        (0, 0, 0) => part("seconds", seconds),
+        (0, 0, minutes) => part("minutes", minutes),
+        (0, hours, 0) => part("hours", hours),
+        (0, hours, minutes) => format!("{} {}", part("hours", hours), part("minutes", minutes)),
+        (days, 0, _) => part("days", days),
+        (days, hours, _) => format!("{} {}", part("days", days), part("hours", hours)),
+    }
+}
+
+/// The [`span`] from `at` until `end`, or else until now. Empty if there is no time.
+pub fn since(language: &str, at: &Value, end: Option<&Value>) -> String {
+    let millis = |at: &Value| local(at, "UTC").map(|local| local.timestamp().as_millisecond());
+    let end = end.and_then(millis).unwrap_or_else(|| Timestamp::now().as_millisecond());
+    millis(at).map(|start| span(language, u64::try_from(end - start).unwrap_or(0))).unwrap_or_default()
 }
 
 /// RFC 3339, for machines.
@@ -97,6 +118,13 @@ mod tests {
         assert_eq!(time(&Value::from(()), "Europe/Berlin"), "");
         assert_eq!(from_form("2026-07-02T00:30", "Europe/Berlin").as_deref(), Some("2026-07-01T22:30:00Z"));
         assert_eq!(from_form("tomorrow", "Europe/Berlin"), None);
+    }
+
+    #[test]
+    fn a_span_has_its_two_largest_units() {
+        let shown = [0, 59, 60, 3600, 5430, 86_460, 183_600].map(|seconds| span("en", seconds * 1000));
+        assert_eq!(shown, ["0 s", "59 s", "1 min", "1 h", "1 h 30 min", "1 day", "2 days 3 h"]);
+        assert_eq!(since("de", &Value::from(90_000), Some(&Value::from(0))), "0 s", "clocks can differ");
     }
 
     #[test]

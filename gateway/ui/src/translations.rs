@@ -182,6 +182,11 @@ pub fn text(language: &str, key: &str, arguments: &[(&str, String)]) -> String {
     WORDS.get(language, key, &arguments.iter().map(|(name, value)| (*name, value.as_str())).collect())
 }
 
+/// A message with singular and plural, by `$count`.
+pub fn counted(language: &str, key: &str, count: u64) -> String {
+    WORDS.get(language, key, &FluentArgs::from_iter([("count", count)]))
+}
+
 /// The sentence of the API for people. It is English, so other languages have a more general one for each code; where the details matter, they
 /// follow in brackets.
 pub fn refusal(language: &str, error: &ApiError) -> String {

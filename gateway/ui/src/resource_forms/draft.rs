@@ -6,6 +6,7 @@
 
 use super::field::{Reasons, set};
 use super::layout::{self, Layout};
+use super::register;
 use super::subject::Subject;
 use crate::access::editor::{Typed, name_of};
 use crate::client::Client;
@@ -183,6 +184,9 @@ impl Draft {
             && typed.text("header").is_empty()
         {
             refused.push(("header".into(), "form-why-required"));
+        }
+        if self.subject == Subject::Registers {
+            refused.extend(register::mistake(&self.form).map(|key| ("fields".into(), key)));
         }
         // A default role is not declared, but a new one must not replace it.
         if self.subject == Subject::Roles && self.name.is_none() && layout::roles(client).await?.iter().any(|role| role.name == name) {

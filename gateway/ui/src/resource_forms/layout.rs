@@ -4,6 +4,7 @@ use super::field::Control::{Check, Checks, Date, Flag, Lines, Member, Number, Ra
 use super::field::{Choice, Field, escape};
 use super::login::Login;
 use super::monitor;
+use super::register;
 use super::subject::Subject;
 use crate::client::{Client, ROWS_PER_REQUEST};
 use crate::error::ApiRefusal;
@@ -11,6 +12,7 @@ use serde_json::{Value, json};
 use spalla_api::devices::list::{DeviceQuery, DeviceRow, ListDevices};
 use spalla_api::devices::monitors::ListSeries;
 use spalla_api::people::sessions::{ListRoles, RoleRow};
+use spalla_api::registers::list::ShowRegister;
 use spalla_api::resources::declarations::{ListDocuments, ShowResource};
 use spalla_api::systems::connectors::{ConnectorLogin, ConnectorRow, ListConnectors};
 use spalla_api::{ErrorCode, PageQuery};
@@ -50,6 +52,7 @@ impl Layout {
                 let series = client.all(|after| ListSeries { query: PageQuery { limit: Some(ROWS_PER_REQUEST), after } }).await?.data;
                 monitor::sections(title(), &series, role_choices(client, "").await?)
             }
+            Subject::Registers => register::sections(title(), &role_choices(client, "").await?, stages(client, form).await),
             Subject::Roles => {
                 let allows = Field::at("/allows", Checks).choices("permission-", Verb::ALL.map(|verb| Choice::of(verb.as_str())));
                 vec![("main", vec![title(), allows, Field::at("/sites", Checks).choices("", sites(client).await?)])]
@@ -306,6 +309,13 @@ async fn sites(client: &Client) -> Result<Vec<Choice>, ApiRefusal> {
         Choice::titled(site.name.to_string(), title)
     });
     Ok(sites.collect())
+}
+
+/// Of the flow of a register. None for a new one, and for one whose entries the person does not see.
+async fn stages(client: &Client, form: &Value) -> Vec<Choice> {
+    let Some(name) = form["name"].as_str() else { return Vec::new() };
+    let register = client.call_optional(ShowRegister { name: name.into() }).await;
+    register.into_iter().flat_map(|register| register.data.stages).map(|stage| Choice::of(stage.title)).collect()
 }
 
 async fn role_choices(client: &Client, prefix: &str) -> Result<Vec<Choice>, ApiRefusal> {

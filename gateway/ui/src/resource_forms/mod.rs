@@ -9,6 +9,7 @@ mod field;
 mod layout;
 mod login;
 mod monitor;
+mod register;
 mod subject;
 
 pub use draft::Draft;

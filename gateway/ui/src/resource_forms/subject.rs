@@ -2,6 +2,7 @@
 
 use super::field::set;
 use super::monitor;
+use super::register;
 use crate::segment;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -16,6 +17,7 @@ pub enum Subject {
     Parking,
     Printers,
     Monitors,
+    Registers,
     Roles,
     Policies,
     Webhooks,
@@ -27,8 +29,8 @@ pub enum Subject {
 
 impl Subject {
     /// Those with a list under `/settings`.
-    pub const LISTED: [Self; 8] =
-        [Self::Areas, Self::Rooms, Self::Parking, Self::Printers, Self::Roles, Self::Policies, Self::Webhooks, Self::Clients];
+    pub const LISTED: [Self; 9] =
+        [Self::Areas, Self::Rooms, Self::Parking, Self::Printers, Self::Registers, Self::Roles, Self::Policies, Self::Webhooks, Self::Clients];
 
     pub fn kind(self) -> &'static str {
         match self {
@@ -36,6 +38,7 @@ impl Subject {
             Self::Parking => "pool",
             Self::Printers => "printer",
             Self::Monitors => "monitor",
+            Self::Registers => "register",
             Self::Roles => "role",
             Self::Policies => "policy",
             Self::Webhooks => "webhook",
@@ -49,6 +52,7 @@ impl Subject {
     pub fn permission(self) -> Verb {
         match self {
             Self::Areas | Self::Rooms | Self::Parking | Self::Printers | Self::Monitors => Verb::Devices,
+            Self::Registers => Verb::Flows,
             Self::Roles | Self::Policies => Verb::People,
             Self::Webhooks | Self::Clients | Self::Connections => Verb::Connections,
             Self::SingleSignOn | Self::Backups => Verb::Mesh,
@@ -110,6 +114,9 @@ impl Subject {
         if self == Self::Monitors {
             monitor::unfold(&mut form);
         }
+        if self == Self::Registers {
+            register::unfold(&mut form);
+        }
         if matches!(self, Self::Connections | Self::SingleSignOn) {
             let rows =
                 form["roles"].as_object().into_iter().flatten().flat_map(|(group, roles)| {
@@ -138,6 +145,9 @@ impl Subject {
     pub fn fold(self, mut form: Value, name: &str) -> Value {
         if self == Self::Monitors {
             monitor::fold(&mut form);
+        }
+        if self == Self::Registers {
+            register::fold(&mut form);
         }
         if let Some(rows) = form["roles"].as_array() {
             let mut groups = Map::new();
