@@ -52,7 +52,7 @@ function append(last) {
 
 /** @param {Element} row */
 function clear(row) {
-  for (const select of row.querySelectorAll("select")) select.value = "";
+  for (const select of row.querySelectorAll("select")) select.selectedIndex = 0;
   for (const input of row.querySelectorAll("input")) {
     if (input.type === "checkbox") input.checked = false;
     else input.value = "";
