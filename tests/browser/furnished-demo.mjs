@@ -2,6 +2,7 @@
 
 import { labelPrinter } from "./company/desk.mjs";
 import { Mailbox } from "./company/mailbox.mjs";
+import { fillWorkshop, WORKSHOP } from "./company/workshop.mjs";
 import { Demo, until } from "./demo.mjs";
 
 // For what takes a second on an idle machine.
@@ -20,8 +21,9 @@ export class FurnishedDemo extends Demo {
   async furnish() {
     [this.mailbox, this.printer] = [await Mailbox.start(), await labelPrinter()];
     const printer = `{ kind: printer, name: desk, title: Front desk, site: hq, address: "zpl://127.0.0.1:${this.printer.port}", width_mm: 100, length_mm: 50 }`;
-    await this.declare([...ADDED, printer].join("\n---\n"));
+    await this.declare([...ADDED, printer, WORKSHOP].join("\n---\n"));
     await this.api("/watch-list", { names: ["Boris Banned"], reason: "Took photos of the lab" });
+    this.entries = await fillWorkshop(async (path, body) => (await this.api(path, body)).data, "hq");
   }
 
   async stop() {

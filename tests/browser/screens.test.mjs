@@ -29,6 +29,8 @@ const SCREENS = {
   olga: [
     "/buildings", "/setup", "/setup/organisation", "/setup/mail", "/setup/rules", "/setup/visitors", "/setup/buildings/new", "/setup/tablet", "/setup/fire", "/my-work?all=yes", "/watch-list", "/people", "/people/anna%40example.com", "/people/import", "/connections", "/connections/new", "/connections/new?connector=roundup",
     "/settings", "/settings/organisation", "/settings/mail", "/settings/buildings/hq", "/settings/rooms", "/settings/areas/new", "/settings/parking/new", "/settings/printers/new", "/monitors", "/monitors/new", "/settings/roles/new", "/settings/policies/new", "/settings/single-sign-on", "/settings/backups", "/settings?edit=site%2Fhq",
+    "/registers", "/registers/repair", "/registers/repair/list?state=all", "/registers/repair/figures", "/registers/repair/new", "/registers/repair/import", "/registers/suppliers",
+    "/entries/ENTRY", "/entries/ENTRY/correct", "/entries/ENTRY/back", "/entries/ENTRY/pass", "/settings/registers", "/settings/registers/edit?name=repair",
     "/access/rules/mornings", "/access/schedules/mornings", "/access/groups/cleaners", "/access/holidays/closed", "/doors/hq/lock-orion/control", "/settings/tokens",
     "/duty", "/duty/new", "/duty/rotas/host",
     "/access/systems/stairs", "/access/systems/stairs/levels", "/machine", "/help", "/help/devices", "/help/errors", "/help/reference/commands", "/style",
@@ -49,7 +51,7 @@ before(async () => {
   const guest = await demo.follow("invite", ({ page }) => page);
   await demo.follow("scan", ({ has_id }) => has_id);
   const token = (path) => path.split("/").pop();
-  ids = { VISIT: visit.id, RUN: visit.instance, GUEST: token(guest.page), APPROVAL: token(await demo.approvalLink(guest.id)) };
+  ids = { ENTRY: demo.entries.stopped, VISIT: visit.id, RUN: visit.instance, GUEST: token(guest.page), APPROVAL: token(await demo.approvalLink(guest.id)) };
 });
 after(() => demo?.stop());
 

@@ -21,6 +21,7 @@ mod own_building;
 mod people;
 mod pools;
 mod records;
+mod registers;
 mod requests;
 mod roles;
 mod running_flows;

@@ -15,19 +15,20 @@ use spalla_api::ErrorCode;
 use spalla_api::registers::entries::{AddEntry, EntryQuery, ListEntries, NewEntry};
 use spalla_api::registers::list::RegisterRow;
 use spalla_shared::field::Field;
+use spalla_shared::id::SiteId;
 
 pub fn routes() -> Router<Ui> {
     Router::new().route("/registers/{name}/new", get(show).post(add))
 }
 
-/// As [`forms::controls`]. A link to an entry is a choice among the open ones, unless they are too many, or the person cannot see them.
-pub async fn controls(client: &Client, fields: &[Field], typed: &Typed) -> Vec<Control> {
+/// As [`forms::controls`]. A link to an entry is a choice among the open ones of `site`. Its key is typed instead if the building is not
+/// known yet, if they are too many, or if the person cannot see them.
+pub async fn controls(client: &Client, fields: &[Field], typed: &Typed, site: Option<&SiteId>) -> Vec<Control> {
     let mut controls = forms::controls(fields, typed);
     for control in &mut controls {
-        let Some(linked) = fields.iter().find(|field| *field.name == control.key).and_then(|field| field.register.as_deref()) else {
-            continue;
-        };
-        let query = EntryQuery { limit: Some(ROWS_PER_REQUEST), ..EntryQuery::default() };
+        let linked = fields.iter().find(|field| *field.name == control.key).and_then(|field| field.register.as_deref());
+        let Some((linked, site)) = linked.zip(site) else { continue };
+        let query = EntryQuery { site: Some(site.to_string()), limit: Some(ROWS_PER_REQUEST), ..EntryQuery::default() };
         let Ok(mut entries) = client.call_optional(ListEntries { name: linked.into(), query }).await else { continue };
         let is_offered = control.text.is_empty() || entries.data.iter().any(|entry| entry.id == control.text);
         if entries.next.is_some() || !is_offered {
@@ -76,7 +77,8 @@ async fn add(client: Client, Path(name): Path<String>, Form(typed): Form<Typed>)
 }
 
 fn asked(register: &RegisterRow) -> Vec<Field> {
-    register.form.iter().filter_map(|name| register.fields.iter().find(|field| *field.name == *name)).cloned().collect()
+    let fields = register.form.iter().filter_map(|name| register.fields.iter().find(|field| *field.name == *name));
+    fields.map(|field| Field { required: field.required || *field.name == register.key, ..field.clone() }).collect()
 }
 
 async fn page(client: &Client, register: &RegisterRow, typed: &Typed, refusal: Option<ApiRefusal>) -> Result<Response, PageError> {
@@ -86,9 +88,10 @@ async fn page(client: &Client, register: &RegisterRow, typed: &Typed, refusal: O
     }
     let is_at_control = |path: &String| register.form.iter().any(|name| path.split('/').next() == Some(name));
     let is_explained = !why.is_empty() && why.keys().all(is_at_control);
+    let only_site = if let [site] = &register.adds_at[..] { Some(site) } else { None };
     // The key stays after a refusal whose outcome is unknown, so that sending the form again adds no second entry.
     let values = json!({
-        "register": register, "controls": controls(client, &asked(register), typed).await, "why": why,
+        "register": register, "controls": controls(client, &asked(register), typed, only_site).await, "why": why,
         "site": typed.get("site").and_then(|site| given(site)), "key": typed.get("key"),
         "problem": if is_explained { None } else { refusal.as_ref().map(ApiRefusal::problem) },
     });

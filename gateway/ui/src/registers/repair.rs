@@ -116,7 +116,7 @@ fn changed_values(fields: &[Field], typed: &Typed) -> Map<String, Value> {
 async fn page(client: &Client, action: &str, opened: &Opened, typed: &Typed, refused: Refused) -> Result<Response, PageError> {
     let mut values = opened.values();
     values["action"] = json!(action);
-    values["controls"] = json!(controls(client, &correctable(action, opened), typed).await);
+    values["controls"] = json!(controls(client, &correctable(action, opened), typed, opened.details.entry.site.as_ref()).await);
     values["typed"] = json!({ "reason": typed.get("reason"), "stage": typed.get("stage"), "before": typed.get("before") });
     values["refused"] = json!(refused);
     client.page("pages/entry_repair.html", values).await
