@@ -2,9 +2,9 @@
 
 use super::{HistoryError, indexes, sizes};
 use rusqlite::functions::FunctionFlags;
-use spalla_shared::search_text;
 use rusqlite::{Connection, OpenFlags, OptionalExtension};
 use spalla_shared::id::GroupId;
+use spalla_shared::search_text;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;

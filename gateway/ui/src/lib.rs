@@ -228,6 +228,7 @@ async fn home(client: Client) -> Result<Response, PageError> {
         () if may(Verb::Invite) && visit_desk::is_host_asked(&client).await => "/visits?mine=yes",
         () if may(Verb::Kiosk) => "/kiosk",
         () if may_mark && !has_work => "/muster",
+        () if me.has_registers && !has_work => "/registers",
         () => "/my-work",
     };
     Ok(Redirect::to(page).into_response())

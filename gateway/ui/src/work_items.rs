@@ -17,6 +17,7 @@ use spalla_api::flows::requests::{RequestRow, ShowMilestones};
 use spalla_api::flows::work_items::{
     CompleteWorkItem, ListWorkItems, ShowWorkItem, WorkItemCheck, WorkItemCompletion, WorkItemQuery, WorkItemResponse, WorkItemRow,
 };
+use spalla_api::registers::entries::{EntryRow, ShowEntry};
 use spalla_api::resources::pending_changes::{ListPendingChanges, PendingChangeRow};
 use spalla_shared::field::{Field, FieldType};
 use spalla_shared::id::WorkItemId;
@@ -74,12 +75,13 @@ async fn item_page(client: &Client, id: &WorkItemId, typed: &Typed, problem: Opt
     }
     let device = device(client, &item).await;
     let door_names = door_names(client, &item).await;
+    let entry = entry(client, &item).await;
     let roll_calls = work_roll_calls::of(client, &item).await;
     let request = if visit.is_none() { request(client, &item).await } else { None };
     let values = json!({
         "site": visit.as_ref().and_then(|visit| visit.site.as_ref()), "item": item, "device": device, "answer": form(Some(&item), typed, &client.language),
         "may_answer": may_answer.unwrap_or(true), "problem": problem, "change": change.map(PendingChange::from), "visit": visit,
-        "watch_list": watch_list, "door_names": door_names, "roll_calls": roll_calls, "request": request,
+        "watch_list": watch_list, "door_names": door_names, "roll_calls": roll_calls, "request": request, "entry": entry,
     });
     client.page("pages/work_item.html", values).await
 }
@@ -94,6 +96,15 @@ async fn change_at_older_gateway(client: &Client, id: &WorkItemId) -> Option<Pen
 async fn request(client: &Client, item: &WorkItemRow) -> Option<RequestRow> {
     let request = client.call_optional(ShowMilestones { id: item.instance.clone()? }).await.ok()?.data;
     request.started_by.is_some().then_some(request)
+}
+
+/// The entry that it is about, if the caller may see that. An entry has the id of its instance.
+async fn entry(client: &Client, item: &WorkItemRow) -> Option<EntryRow> {
+    let id = item.data["entry"].as_str().or(item.instance.as_ref().map(|id| id.as_str()))?;
+    if !client.me().await.ok()?.has_registers {
+        return None;
+    }
+    Some(client.call_optional(ShowEntry { id: id.into() }).await.ok()?.data.entry)
 }
 
 /// Of an alarm, or a door that someone has to look after.

@@ -75,7 +75,10 @@ async fn an_owner_repairs_an_entry_and_the_manager_reads_board_and_figures() {
     assert_eq!((&*mia.get("/").await.location, anna.get("/registers/repair").await.status), ("/registers", 404));
 
     let refused = sven.submit(NEW, NEW, &[("field.serial", "<b>S-1"), ("field.weight", "heavy")]).await.text;
-    assert!(between(&refused, "id=\"field-weight-hint\">", "<").contains("not a number") && refused.contains("value=\"&lt;b&gt;S-1\""), "{refused}");
+    assert!(
+        between(&refused, "id=\"field-weight-hint\">", "<").contains("not a number") && refused.contains("value=\"&lt;b&gt;S-1\""),
+        "{refused}"
+    );
     let typed = [("key", "once"), ("field.serial", "<b>S-1"), ("field.customer", "Carl Kunde"), ("field.note", "Rattles")];
     let entry = add(&sven, &typed).await;
     assert_eq!(add(&sven, &typed).await, entry, "a form that is sent twice adds one entry");
@@ -107,7 +110,8 @@ async fn an_owner_repairs_an_entry_and_the_manager_reads_board_and_figures() {
     assert!(mia.page("/registers/repair/figures?from=2020-01-01").await.contains("Choose 1 to 366 days"));
     let found = mia.page("/registers/repair/list?state=closed&search=rattle").await;
     assert!(found.contains("S-1") && !found.contains("S-2"), "{found}");
-    let export = mia.page(&format!("/api/v1/registers/repair/export?format=csv{}", unescape(between(&found, "export?format=csv", "\"")))).await;
+    let export =
+        mia.page(&format!("/api/v1/registers/repair/export?format=csv{}", unescape(between(&found, "export?format=csv", "\"")))).await;
     assert!(export.contains("S-1") && !export.contains("S-2"), "{export}");
 }
 
@@ -125,8 +129,12 @@ async fn a_stopped_entry_is_corrected_and_tried_again(sven: &Browser, mia: &Brow
     assert_eq!(sven.api.post(entry, &note).await.status, 200);
     let before = hidden(&old_form, "before");
     let unchanged = [("field.serial", "<b>S-1"), ("field.customer", "Carl Kunde"), ("field.note", "Rattles"), ("before", &*before)];
-    let corrected = repair(sven, entry, "correct", &[&unchanged[..], &[("field.weight", "1,200.5 kg"), ("reason", "Weighed")]].concat()).await;
-    assert!(between(&corrected, "id=\"values\"", "</section>").contains("Rattles loudly"), "a field that was not touched stays: {corrected}");
+    let corrected =
+        repair(sven, entry, "correct", &[&unchanged[..], &[("field.weight", "1,200.5 kg"), ("reason", "Weighed")]].concat()).await;
+    assert!(
+        between(&corrected, "id=\"values\"", "</section>").contains("Rattles loudly"),
+        "a field that was not touched stays: {corrected}"
+    );
     assert!(between(&corrected, "id=\"changes\"", "</section>").contains("Weight: – → 1200.5 kg"), "{corrected}");
     sven.submit(entry, &format!("{entry}/retry"), &[("revision", &hidden(&corrected, "revision"))]).await;
     assert!(!shows(sven, entry, "2401").await.contains("This has stopped"));
@@ -140,7 +148,7 @@ async fn a_list_is_set_up_with_a_form_and_filled_from_a_file() {
     let (olga, sven) = (Browser::log_in(api, "olga").await, Browser::log_in(api, "sven").await);
     let form = "/settings/registers/new";
     let rows = [("label.0", "Valid until"), ("type.0", "day"), ("label.1", "Company"), ("is_key.1", "yes"), ("label.2", "Trade")];
-    let typed = [&[("title", "Contractors"), ("owner", "stores"), ("unit", "minutes"), ("type.2", "choice")], &rows[..]].concat();
+    let typed = [&[("title", "Contractors"), ("owner", "stores"), ("unit", "minutes"), ("type.2", "choice")][..], &rows[..]].concat();
     let refused = olga.submit(form, form, &typed).await.text;
     assert!(refused.contains("need details") && refused.contains("value=\"Valid until\""), "{refused}");
     let saved = olga.submit(form, form, &[&typed[..], &[("details.2", "Roofs; Pipes")]].concat()).await;

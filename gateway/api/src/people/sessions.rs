@@ -139,6 +139,9 @@ pub struct Caller {
     /// The caller sees a pool.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_pools: bool,
+    /// The caller sees the entries of a register.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_registers: bool,
     pub organisation: String,
     pub mesh: String,
     /// The site of this gateway.

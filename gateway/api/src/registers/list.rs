@@ -42,6 +42,9 @@ pub struct RegisterRow {
     /// In the order of the flow.
     pub stages: Vec<StageRow>,
     pub target_ms: Option<u64>,
+    /// Where the caller sees its entries.
+    #[schema(value_type = Vec<String>)]
+    pub sites: Vec<SiteId>,
     /// Where the caller can add entries.
     #[schema(value_type = Vec<String>)]
     pub adds_at: Vec<SiteId>,

@@ -10,10 +10,10 @@ use axum::routing::get;
 use serde_json::{Value, json};
 use spalla_api::Read;
 use spalla_api::flows::instances::ShowInstance;
-use spalla_shared::id::InstanceId;
-use spalla_shared::verb::Verb;
 use spalla_api::registers::entries::{EntryDetails, ShowEntry};
 use spalla_api::registers::list::RegisterRow;
+use spalla_shared::id::{InstanceId, SiteId};
+use spalla_shared::verb::Verb;
 
 pub fn routes() -> Router<Ui> {
     Router::new().route("/entries/{id}", get(show)).route("/entries/{id}/pass", get(pass))
@@ -55,7 +55,8 @@ async fn show(client: Client, Path(id): Path<String>) -> Result<Response, PageEr
 /// The code leads to the gateway of the building, which has the entry also while it is cut off.
 async fn pass(client: Client, Path(id): Path<String>) -> Result<Response, PageError> {
     let opened = Opened::read(&client, &id).await?;
-    let site = client.me().await?.sites.into_iter().find(|site| Some(&site.name) == opened.details.entry.site.as_ref());
+    let name = opened.details.entry.site.as_ref().map(SiteId::as_str);
+    let site = client.me().await?.sites.into_iter().find(|site| Some(site.name.as_str()) == name);
     let origin = site.and_then(|site| site.gateway).or_else(|| client.origin());
     let link = origin.map(|origin| format!("{}{}", origin.trim_end_matches('/'), opened.address()));
     let mut values = opened.values();

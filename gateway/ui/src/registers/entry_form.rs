@@ -82,18 +82,18 @@ fn asked(register: &RegisterRow) -> Vec<Field> {
 }
 
 async fn page(client: &Client, register: &RegisterRow, typed: &Typed, refusal: Option<ApiRefusal>) -> Result<Response, PageError> {
-    let mut why = refusal.as_ref().map(|refusal| forms::reasons(&client.language, refusal)).unwrap_or_default();
-    if register.flow.is_none() && refusal.as_ref().is_some_and(|refusal| refusal.code == ErrorCode::Conflict) {
+    let mut problem = refusal.as_ref().map(ApiRefusal::problem);
+    let mut why = Typed::new();
+    if register.flow.is_none() && refusal.is_some_and(|refusal| refusal.code == ErrorCode::Conflict) {
         why.insert(register.key.clone(), text(&client.language, "entry-key-taken", &[]));
+        problem = None;
     }
-    let is_at_control = |path: &String| register.form.iter().any(|name| path.split('/').next() == Some(name));
-    let is_explained = !why.is_empty() && why.keys().all(is_at_control);
     let only_site = if let [site] = &register.adds_at[..] { Some(site) } else { None };
     // The key stays after a refusal whose outcome is unknown, so that sending the form again adds no second entry.
     let values = json!({
         "register": register, "controls": controls(client, &asked(register), typed, only_site).await, "why": why,
         "site": typed.get("site").and_then(|site| given(site)), "key": typed.get("key"),
-        "problem": if is_explained { None } else { refusal.as_ref().map(ApiRefusal::problem) },
+        "problem": problem,
     });
     client.page("pages/entry_new.html", values).await
 }

@@ -7,17 +7,15 @@ use super::entry_form::{controls, typed_values};
 use crate::client::Client;
 use crate::forms::{self, Typed, given};
 use crate::translations::text;
-use crate::{ApiRefusal, PageError, Ui};
+use crate::{PageError, Ui};
 use axum::Router;
 use axum::extract::{Form, Path};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
-use serde::Serialize;
 use serde_json::{Map, Value, json};
 use spalla_api::ErrorCode;
 use spalla_api::registers::entries::{ChangeEntry, EntryChange};
 use spalla_shared::field::{Field, FieldType};
-use std::collections::BTreeMap;
 
 /// The actions that have a form.
 const ACTIONS: [&str; 4] = ["correct", "go-on", "back", "close"];
@@ -31,10 +29,9 @@ pub fn routes() -> Router<Ui> {
     routes
 }
 
-#[derive(Default, Serialize)]
+#[derive(Default)]
 struct Refused {
-    /// By the path of a field.
-    fields: BTreeMap<String, String>,
+    /// Why the reason is refused.
     reason: Option<String>,
     problem: Option<Value>,
 }
@@ -78,15 +75,10 @@ async fn submit(action: &str, client: Client, Path(id): Path<String>, Form(typed
             Err(refusal) if refusal.code == ErrorCode::Conflict && is_outdated => {
                 refused.problem = Some(json!(word("entry-changed-meanwhile")));
             }
-            Err(refusal) => refused = explain(&client, &refusal),
+            Err(refusal) => refused.problem = Some(refusal.problem()),
         }
     }
     page(&client, action, &opened, &typed, refused).await
-}
-
-fn explain(client: &Client, refusal: &ApiRefusal) -> Refused {
-    let fields = forms::reasons(&client.language, refusal);
-    Refused { problem: fields.is_empty().then(|| refusal.problem()), fields, reason: None }
 }
 
 fn revision(typed: &Typed) -> Option<u32> {
@@ -118,6 +110,7 @@ async fn page(client: &Client, action: &str, opened: &Opened, typed: &Typed, ref
     values["action"] = json!(action);
     values["controls"] = json!(controls(client, &correctable(action, opened), typed, opened.details.entry.site.as_ref()).await);
     values["typed"] = json!({ "reason": typed.get("reason"), "stage": typed.get("stage"), "before": typed.get("before") });
-    values["refused"] = json!(refused);
+    values["why_reason"] = json!(refused.reason);
+    values["problem"] = json!(refused.problem);
     client.page("pages/entry_repair.html", values).await
 }

@@ -46,8 +46,10 @@ pub fn sections(title: Field, roles: &[Choice], stages: Vec<Choice>) -> Vec<(&'s
         Field::at("/formula", Text),
         Field::new("short_name", "/name", Text),
     ];
-    let mut target =
-        vec![Field::at("/target/amount", Number), Field::at("/target/unit", Select).one_of("unit-", &["minutes", "hours", "days"]).required()];
+    let mut target = vec![
+        Field::at("/target/amount", Number),
+        Field::at("/target/unit", Select).one_of("unit-", &["minutes", "hours", "days"]).required(),
+    ];
     target.push(if stages.is_empty() { Field::at("/target/after", Text) } else { Field::at("/target/after", Select).choices("", stages) });
     vec![
         ("main", vec![title, of_roles("/owner", Select)]),
@@ -95,7 +97,8 @@ pub fn fold(form: &mut Value) {
 /// The text for what the rows get wrong in the terms of the form. The API checks the rest.
 pub fn mistake(form: &Value) -> Option<&'static str> {
     let rows = form["fields"].as_array().filter(|rows| !rows.is_empty())?;
-    let lacks_details = |row: &Value| matches!(row["type"].as_str(), Some("choice" | "rows" | "entry")) && parts(&row["details"]).is_empty();
+    let lacks_details =
+        |row: &Value| matches!(row["type"].as_str(), Some("choice" | "rows" | "entry")) && parts(&row["details"]).is_empty();
     let has_no_use = |row: &Value| DETAILS.iter().all(|(kind, _)| row["type"] != *kind) && !parts(&row["details"]).is_empty();
     if rows.iter().filter(|row| row["is_key"] == true).count() > 1 {
         Some("form-why-one-key")
@@ -258,6 +261,6 @@ mod tests {
         let mut fields = ["Größe (m)", "Größe m", "2nd key", "Site"].map(|title| json!({ "title": title }));
         name_all(&mut fields);
         let names: Vec<&str> = fields.iter().filter_map(|field| field["name"].as_str()).collect();
-        assert_eq!(names[1..], [&format!("{}_2", names[0]), "field_2nd_key", "field_site"]);
+        assert_eq!(names, ["groesse_m", "groesse_m_2", "field_2nd_key", "field_site"]);
     }
 }

@@ -29,8 +29,17 @@ pub enum Subject {
 
 impl Subject {
     /// Those with a list under `/settings`.
-    pub const LISTED: [Self; 9] =
-        [Self::Areas, Self::Rooms, Self::Parking, Self::Printers, Self::Registers, Self::Roles, Self::Policies, Self::Webhooks, Self::Clients];
+    pub const LISTED: [Self; 9] = [
+        Self::Areas,
+        Self::Rooms,
+        Self::Parking,
+        Self::Printers,
+        Self::Registers,
+        Self::Roles,
+        Self::Policies,
+        Self::Webhooks,
+        Self::Clients,
+    ];
 
     pub fn kind(self) -> &'static str {
         match self {

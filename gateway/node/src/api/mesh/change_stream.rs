@@ -73,10 +73,12 @@ impl View {
         Self { view, invite }
     }
 
-    /// Without `view`, people see only the work items that are assigned to them, and their own visitors.
+    /// Without `view`, people see only the work items that are assigned to them, their own visitors, and the registers of their
+    /// roles.
     fn sees(&self, site: Option<&SiteId>, topic: Topic) -> bool {
         let place = site.cloned().map_or(Place::Anywhere, Place::Site);
-        topic == Topic::WorkItems || self.view.covers(&place) || topic == Topic::Visits && self.invite.covers(&place)
+        let is_for_all = matches!(topic, Topic::WorkItems | Topic::Entries);
+        is_for_all || self.view.covers(&place) || (topic == Topic::Visits && self.invite.covers(&place))
     }
 
     fn event(&self, (position, change): (u64, Change)) -> Option<Event> {

@@ -118,6 +118,7 @@ async fn whoami(app: App, principal: Principal, _: WhoAmI) -> Result<Data<Caller
         has_pools,
         brand: brand_of(&state),
         has_mail_server: app.config.notify.mail.is_some() || state.mail_server().is_some(),
+        has_registers: crate::api::registers::sees_any(&state, &principal),
         organisation: app.config.organisation.clone(),
         mesh: app.config.mesh.clone(),
         site: app.config.site.clone(),

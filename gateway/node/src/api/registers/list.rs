@@ -58,6 +58,7 @@ fn row(app: &App, principal: &Principal, seen: &Seen) -> Result<RegisterRow, Api
         flow: seen.plan.as_ref().map(|plan| plan.key.full_name()),
         stages: stages(seen),
         target_ms: register.target_ms(),
+        sites: seen.sites.iter().cloned().collect(),
         adds_at: seen.buildings_to_add(&app.group.state().read(), principal),
         open: open.len(),
         late: open.iter().filter(|found| found.entry.is_late(now)).count(),

@@ -13,6 +13,7 @@ mod selection;
 use super::Routes;
 pub(super) use entries::sees_file;
 pub(super) use list::running_entries;
+pub(super) use rights::sees_any;
 
 pub fn routes() -> Routes {
     let subjects = [list::routes(), entries::routes(), changes::routes(), figures::routes(), export::routes(), import::routes()];

@@ -72,6 +72,10 @@ impl Seen {
     }
 }
 
+pub fn sees_any(mesh: &State, principal: &Principal) -> bool {
+    mesh.declared_registers().values().any(|register| buildings(mesh).any(|site| has(mesh, principal, register, Right::See, &site)))
+}
+
 fn buildings(mesh: &State) -> impl Iterator<Item = SiteId> {
     mesh.site_names().into_iter().filter(|site| !mesh.is_witness(site.as_str()))
 }
