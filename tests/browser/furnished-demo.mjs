@@ -14,6 +14,7 @@ const ADDED = [
   "{ kind: access-rule, name: mornings, title: Mornings, everybody: true, doors: [ hq/lock-lyra ], schedule: mornings }",
   `{ kind: holiday-calendar, name: closed, title: Closed, holidays: [ { date: '${new Date(Date.now() + 3 * 86_400_000).toISOString().slice(0, 10)}', title: Outing } ] }`,
   "{ kind: rota, name: host, shifts: [ { days: [ mon, tue, wed, thu, fri ], from: '07:00', until: '19:00', people: [ anna@example.com ] } ] }",
+  "{ kind: monitor, name: hq/office, title: Office, when: [ { device: hq/temperature-1, property: temperature, is: above, value: 60 } ], keep: { days: 30 } }",
   "{ kind: client, name: dashboard, title: Dashboard }",
 ];
 

@@ -72,13 +72,15 @@ when:
 expect:
   leases: { spare-cold-rooms: [ cold-2 ] }
 ---
-scenario: No one looks, and all other rooms are full
+scenario: No one looks, not even the managers, and all other rooms are full
 given:
   resources: [ ../flows/excursion.yaml, ../settings/excursion.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   taken: { spare-cold-rooms: all }
 when:
   - event: { type: spalla.telemetry.temperature, source: /sites/plant/devices/cold-room-1, data: { value: 11 } }
-  - wait: PT55M
+  - wait: PT20M
+  - expect: { workItems: [ { to: 'duty:facility', overdue: true, added: [ 'role:operator' ] } ] }
+  - wait: PT35M
 expect:
   workItems: [ { to: 'duty:stores', text: 'Move the goods from Cold store to the refrigerated lorry, and order dry ice' } ]
 ---
