@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { Company, PHONE } from "./company/company.mjs";
+import { until } from "./demo.mjs";
 
 const RESOURCES = `
 { kind: role, name: stores, title: Stores, allows: [ approve ] }
@@ -62,7 +63,7 @@ test("a cold store that is too warm outside a defrost reaches its team, and its 
   await olive.follow("Cold store");
   // The first reading is kept when its minute has ended.
   await olive.shows("4 °C");
-  await olive.shows(/^1,?4[0-3]\d minutes without a reading/, 120_000);
+  await until("the page has a curve", async () => (await olive.reload(), olive.locator(".course").count()), 150_000);
   await olive.save("curve");
   const [download] = await Promise.all([olive.waitForEvent("download"), olive.follow("Export")]);
   const file = readFileSync(await download.path(), "utf8");

@@ -40,7 +40,7 @@ do:
                   one:
                     with: { type: spalla.monitor.cleared }
                     correlate: { excursion: { from: .data.excursion, expect: $context.excursion } }
-              output: { as: '{ outcome: (if .[0].data.ending == "normal" then "back to normal" else "no longer monitored" end) }' }
+              output: { as: '{ outcome: (if .[0].ending == "normal" then "back to normal" else "no longer monitored" end) }' }
           - people:
               do:
                 - look:
