@@ -68,8 +68,9 @@ pub fn run(args: Args, report: &mut Report) {
         json!({ "series": args.series, "days": args.days, "bytes": size, "bytes_per_reading": bytes_per_reading, "curve_ms": curve_ms }),
     );
     let what = if chunks == GOAL_CHUNKS { "1,000 series for two years" } else { "1,000 series for two years, extrapolated" };
-    report.at_most(what, size / chunks * GOAL_CHUNKS / 1e9, 2.0, "GB");
+    // In a shorter run, much of the file is the tail, which does not grow.
     if args.days >= 365 {
+        report.at_most(what, size / chunks * GOAL_CHUNKS / 1e9, 2.0, "GB");
         report.at_most("the curve of a year", curve_ms, 300.0, "ms");
     }
 }
