@@ -83,7 +83,8 @@ def flow(connection, operation, arguments):
 def post(mesh, order, reference, delivery, connection='erp'):
     """`delivery`: a weight, or lines."""
     key = 'lines' if isinstance(delivery, list) else 'netKg'
-    return mesh.call(f'{connection}-{key.lower()}', order=order if isinstance(order, str) else order.name, reference=reference, **{key: delivery})
+    number = order if isinstance(order, str) else order.name
+    return mesh.call(f'{connection}-{key.lower()}', order=number, reference=reference, **{key: delivery})
 
 
 def check_weights(mesh, _):
@@ -118,9 +119,9 @@ def check_lines(mesh, _):
 def check_refusals(mesh, _):
     order, cancelled = Order(('FLOUR', 500, 'kg')), Order(('FLOUR', 500, 'kg'))
     odoo('purchase.order', 'button_cancel', ids=[cancelled.id])
-    for target, kg, error in [(order, 0, 'validation'), (order, -20, 'validation'), (order, 0.001, 'wrong-unit'), ('P99999', 5, 'not-found'),
+    for target, kg, error in [(order, 0, 'validation'), (order, -20, 'validation'), (order, 0.001, 'wrong-unit'),
                               (cancelled, 5, 'order-closed'), (Order(('FLOUR', 5, 'kg'), confirmed=False), 5, 'order-closed'),
-                              (Order(('PALLET', 5, 'Units')), 5, 'wrong-unit')]:
+                              (Order(('PALLET', 5, 'Units')), 5, 'wrong-unit'), ('P99999', 5, 'not-found')]:
         result = post(mesh, target, 'a', kg)
         assert result.get('error') == error, f'{kg} kg: {result}'
         print('  ', result['detail'])
@@ -180,11 +181,13 @@ def main():
     for code, name, values in [('FLOUR', 'kg', {}), ('PALLET', 'Units', {}), ('YEAST', 'kg', dict(tracking='lot')),
                                ('FREIGHT', 'Units', dict(type='service', is_storable=False))]:
         create('product.product', **{'name': code.title(), 'default_code': code, 'uom_id': unit(name), 'is_storable': True, **values})
-    odoo('stock.picking.type', 'write', ids=odoo('stock.picking.type', 'search', domain=[['code', '=', 'incoming']]), vals=dict(use_create_lots=True))
+    receipts = odoo('stock.picking.type', 'search', domain=[['code', '=', 'incoming']])
+    odoo('stock.picking.type', 'write', ids=receipts, vals=dict(use_create_lots=True))
     proxy = Proxy(PORT + 1, PORT)
     mesh = Mesh(BINARY, str(FOLDER / 'mesh'), PORT + 30, {'erp': dict(token=GATEWAY_KEY), 'stranger': dict(token=STRANGER_KEY)}, {})
     try:
-        resources = [dict(kind='connection', name=name, connector='odoo', parameters=dict(url=f'http://{proxy.own}'), secrets=dict(key=name))
+        parameters = dict(url=f'http://{proxy.own}')
+        resources = [dict(kind='connection', name=name, connector='odoo', parameters=parameters, secrets=dict(key=name))
                      for name in ('erp', 'stranger')]
         resources += [flow('erp', 'readOrder', ['id']), flow('erp', 'postReceipt', ['order', 'reference', 'lines'])]
         resources += [flow(name, 'postReceipt', ['order', 'reference', 'netKg']) for name in ('erp', 'stranger')]
