@@ -64,7 +64,7 @@ impl Harness {
         self.start(&format!(r#"{{"plate": "{plate}", "slot": {{"from": "{from}", "until": "{until}"}}}}"#))
     }
 
-    fn device_event(&self, device: &str, kind: &str, data: &str) -> Event {
+    fn observation(&self, device: &str, kind: &str, data: &str) -> Event {
         Event {
             id: self.log.len().to_string().into(),
             source: format!("/sites/hq/devices/{device}").into(),
@@ -77,7 +77,7 @@ impl Harness {
     }
 
     fn report(&mut self, device: &str, kind: &str, data: &str) {
-        let event = self.device_event(device, kind, data);
+        let event = self.observation(device, kind, data);
         // As a gateway does it.
         if self.state.flows_need_event(&event) {
             self.apply(Command::Event { event, historical: false }).reply.unwrap();

@@ -60,7 +60,7 @@ fn a_person_starts_an_entry_for_an_unannounced_arrival_while_it_is_recent() {
 fn a_late_report_and_a_suspended_flow_admit_no_one() {
     let mut yard = yard(&[EXPECTED, &step("Inside")]);
     let id = yard.book("MU-L 305", 0);
-    let event = yard.device_event("camera", "device.plate-seen", r#"{"plate": "MU-L 305"}"#);
+    let event = yard.observation("camera", "device.plate-seen", r#"{"plate": "MU-L 305"}"#);
     yard.apply(Command::Event { event, historical: true }).reply.unwrap();
     yard.operate(&id, crate::command::OperatorAction::Suspend);
     yard.see("MU-L 305");
