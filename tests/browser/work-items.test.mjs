@@ -50,8 +50,8 @@ test("a driver signs by link, and whoever is on duty reports a broken seal with 
   const instance = (await company.command("instance", "start", "mill/unloading")).trim();
   const driver = await company.page("hq", PHONE);
   await driver.open((await twilio.next(/Sign the site rules/)).body.match(/\/a\/\S+/)[0]);
-  await driver.getByLabel("Your signature").fill("Dan Driver");
-  await driver.getByLabel("Your signature").blur();
+  await driver.getByRole("textbox", { name: "Your signature" }).fill("Dan Driver");
+  await driver.getByRole("textbox", { name: "Your signature" }).blur();
   await driver.waitForFunction(() => document.querySelector("[name='field.signed']").value);
   await driver.save("driver");
   await driver.press("Done");

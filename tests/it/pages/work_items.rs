@@ -58,9 +58,9 @@ impl Mill {
             Some(json!({ "sid": "CA1", "status": "queued", "messages": [] }))
         });
         let node = &mesh.nodes[0];
+        node.api.declare(&RESOURCES.replace("SERVICE", &service.await)).await;
         let body = NewSecret { content: json!({ "username": "AC1", "password": "token" }) };
         node.api.call(SetSecret { name: "connection/phones".into(), body }).await.expect("a stored secret");
-        node.api.declare(&RESOURCES.replace("SERVICE", &service.await)).await;
         Self { otti: Browser::log_in(&node.api, "otti").await, mesh, requests }
     }
 
