@@ -18,11 +18,12 @@ do:
       call: human.task
       with:
         to: duty:stores
-        title: Unload the lorry
+        title: Unload the lorry <A&B>
         show: [ { name: gross, type: number, unit: kg, title: Weight in, value: 38420 }, { name: signed, type: signature, value: '\${ .answers.signed }' } ]
         checks: [ { text: Seal intact, photo: true }, No pests ]
         ask: [ { name: temperature, type: number, unit: °C, required: true } ]
         due: PT1S
+        callAfter: PT1S
         escalate: [ 'role:operator' ]`;
 
 test("a driver signs by link, and whoever is on duty reports a broken seal with a photo", async (context) => {
@@ -34,6 +35,8 @@ test("a driver signs by link, and whoever is on duty reports a broken seal with 
   await company.command("apply", "-f", "mill.yaml");
   await addTwilio(olive, company.sites.hq.url, twilio);
   const sam = await company.hire("hq", "Sam Stone", "sam", "stores", PHONE);
+  writeFileSync(`${company.folder}/sam.yaml`, "{ kind: person, id: sam, name: Sam Stone, roles: [ stores ], contact: { phone: '+4915123450002' } }");
+  await company.command("apply", "-f", "sam.yaml");
 
   await olive.open("/my-work");
   await olive.follow("On duty");
@@ -57,6 +60,8 @@ test("a driver signs by link, and whoever is on duty reports a broken seal with 
   await driver.press("Done");
   await driver.getByText("Your answer is recorded").waitFor();
 
+  const call = await twilio.next(/^<Response><Say [^<]+Unload the lorry &lt;A&amp;B&gt;\.<\/Say><\/Response>$/);
+  assert.equal(call.to, "+4915123450002");
   await sam.open("/my-work");
   await sam.shows("Overdue since");
   await sam.save("list");
