@@ -51,18 +51,16 @@ fn dialled(digits: &str, home: Option<Country>) -> Option<String> {
     if digits.starts_with("00") {
         return after_zeros();
     }
-    let stripped = home.without_prefix(digits);
-    if let Some(national) = stripped.as_deref().filter(|national| home.has(national)) {
-        return Some(home.complete(national));
-    }
     // Without its prefix, a fixed line looks like a local number, or like a foreign one that has lost its `+`.
     let is_whole = |number: &&str| home.has_mobile(number) || (home.national_prefix().is_none() && home.has(number));
+    let stripped = home.without_prefix(digits);
     let after_code = digits.strip_prefix(&home.code.to_string());
-    match (Some(digits).filter(is_whole), after_code.filter(is_whole)) {
-        (Some(national), None) | (None, Some(national)) => Some(home.complete(national)),
-        (Some(_), Some(_)) => None,
-        (None, None) => stripped.filter(|national| home.could_have(national)).map(|national| home.complete(&national)),
+    if let Some(national) = stripped.as_deref().filter(|national| home.has(national)).or(Some(digits).filter(is_whole)) {
+        let has_second_meaning = after_code.is_some_and(|other| other != national && home.has(other));
+        return (!has_second_meaning).then(|| home.complete(national));
     }
+    let national = after_code.filter(is_whole).or(stripped.as_deref().filter(|national| home.could_have(national)))?;
+    Some(home.complete(national))
 }
 
 impl Country {
@@ -152,6 +150,7 @@ mod tests {
             ("23456789", Some("49"), None),
             ("+1 555 0100", None, None),
             ("+999 123456789", None, None),
+            ("951234567", Some("95"), None),
             ("4711", Some("49"), None),
         ] {
             assert_eq!(to_e164(number, country).as_deref(), expected, "{number}");

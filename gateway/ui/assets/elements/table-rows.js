@@ -24,16 +24,24 @@ function add(rows, counts) {
   const last = rows.at(-1);
   if (!last) return;
   const names = rows.map((row) => firstField(row)?.value.trim() ?? "");
-  const field = firstField(rows[names.indexOf("")] ?? append(last));
+  const field = firstField(rows.find((row, at) => !names[at] && !hasAttachment(row)) ?? append(last));
   if (!field) return;
   const [, stem, digits] = /^(.*?)(\d+)$/.exec(names.filter(Boolean).at(-1) ?? "") ?? [];
   if (counts && digits) field.value = `${stem}${String(Number(digits) + 1).padStart(digits.length, "0")}`;
   field.focus();
 }
 
+/**
+ * Also while it is being uploaded.
+ * @param {Element} row
+ */
+function hasAttachment(row) {
+  return row.querySelector("attachment-field button:not([hidden])") !== null;
+}
+
 /** @param {Element} row */
 function firstField(row) {
-  return row.querySelector("input") ?? row.querySelector("select");
+  return /** @type {HTMLInputElement | null} */ (row.querySelector("input:not([type=hidden])")) ?? row.querySelector("select");
 }
 
 /**
