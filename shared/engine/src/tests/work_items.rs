@@ -297,6 +297,6 @@ fn wrong_arguments_name_themselves() {
         let text = if function == "task" { "title" } else { "question" };
         let (harness, id) = start(function, &format!(r#"{{"{text}":"x",{with}}}"#));
         assert!(incident(&harness, &id).contains(&format!("`{argument}`")), "{with}: {}", incident(&harness, &id));
-        assert!(harness.state.work_items.is_empty() && harness.state.effects.is_empty(), "{with}");
+        assert!(item(&harness).title().contains("has stopped") && harness.state.effects.is_empty(), "{with}");
     }
 }
