@@ -68,8 +68,8 @@ functions: |
             open: (if .delivered_by_supplier == 1 or .closed == 1 then 0 else [ (.qty - (.received_qty // 0) | tidy), 0 ] | max end),
             kg: { kg: 1, gram: 0.001, quintal: 100, tonne: 1000, pound: 0.45359237 }[.uom | ascii_downcase] } ] };
   # The response has a row for each line of each receipt. The database ignores case.
-  def receipts_query:
-    { filters: ([ [ "supplier_delivery_note", "=", .reference ], [ "docstatus", "=", 1 ], [ "is_return", "=", 0 ] ] | tojson),
+  def receipts_query($reference):
+    { filters: ([ [ "supplier_delivery_note", "=", $reference ], [ "docstatus", "=", 1 ], [ "is_return", "=", 0 ] ] | tojson),
       fields: ([ "name", "supplier_delivery_note", "items.purchase_order", "items.purchase_order_item", "items.qty" ] | tojson),
       limit_page_length: 0 };
   def posted_rows($delivery):
@@ -202,7 +202,7 @@ operations:
       required: [ id, order, lines ]
       properties: { id: { type: string }, order: { type: string }, lines: { type: array, minItems: 1 } }
     prepare:
-      - request: { path: /resource/Purchase%20Receipt, query: receipts_query }
+      - request: { path: /resource/Purchase%20Receipt, query: receipts_query(.reference) }
         keep: '{ posted: (.body | posted_rows($with) | if . then posted else null end) }'
       - request: { path: '/resource/Purchase%20Order/{order}' }
         keep: |
@@ -230,7 +230,7 @@ operations:
     # ERPNext can still be working on a request after the gateway has stopped waiting.
     idempotency:
       lookup:
-        request: { path: /resource/Purchase%20Receipt, query: receipts_query }
+        request: { path: /resource/Purchase%20Receipt, query: receipts_query(.reference) }
         found: 'posted_rows($with) | if . then { data: . } else null end'
         settle: PT2M
     response: '(.data | posted) as $posted | $prepared.purchase | receipt($posted.id; $posted.lines)'
