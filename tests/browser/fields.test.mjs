@@ -77,7 +77,7 @@ test("a form by link takes a photo and a drawn signature, and loses neither when
   // At once: the form waits for the upload.
   await page.getByRole("button", { name: "Done" }).click();
 
-  await page.getByText("thousands or decimals").waitFor();
+  await page.locator("#field-gross-hint").getByText("thousands or decimals").waitFor();
   await page.getByLabel("Gross").fill("18 400,5");
   await page.getByRole("button", { name: "Done" }).click();
   const { seal, signed, note, damages, ...others } = await answers();
