@@ -124,6 +124,7 @@ mod tests {
     #[test]
     fn a_file_stays_until_the_time_of_its_last_case_is_over() {
         let mut state = test_state();
+        state.semantics = spalla_shared::semantics::VERSION;
         let mut context = ApplyContext::new(&mut state, 1, Timestamp(0));
         keep(&mut context, &Value::array(vec![photo("seal"), photo("signature")]), "lorry-2", None);
         keep(&mut context, &photo("seal"), "lorry-1", None);
@@ -143,6 +144,7 @@ mod tests {
     #[test]
     fn the_files_of_an_instance_outlive_it_by_a_year() {
         let mut state = test_state();
+        state.semantics = spalla_shared::semantics::VERSION;
         let files = vec![KeptFile { id: FileId::of(b"seal"), people: Vec::new() }];
         state.attachments.put("ended".into(), Case { site: None, is_instance: true, kept_until: None, files });
         let mut context = ApplyContext::new(&mut state, 1, Timestamp(0));
@@ -156,6 +158,7 @@ mod tests {
     #[test]
     fn an_erasure_removes_the_files_that_came_with_the_person() {
         let mut state = test_state();
+        state.semantics = spalla_shared::semantics::VERSION;
         state.people.insert("erna".into(), Person { id: "erna".into(), ..Person::default() });
         let mut context = ApplyContext::new(&mut state, 1, Timestamp(0));
         keep(&mut context, &photo("seal"), "lorry-1", None);
