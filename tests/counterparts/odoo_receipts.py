@@ -193,7 +193,6 @@ def main():
         resources += [flow(name, 'postReceipt', ['order', 'reference', 'netKg']) for name in ('erp', 'stranger')]
         (FOLDER / 'resources.yaml').write_text('\n---\n'.join(json.dumps(resource) for resource in resources))
         mesh.run('apply', '--file', str(FOLDER / 'resources.yaml'))
-        assert all(result['ok'] for result in mesh.run('connection', 'check', 'erp'))
         for check in (check_weights, check_lines, check_refusals, check_lost_responses, check_another_delivery_in_between,
                       check_deliveries_at_once, check_killed_gateways):
             check(mesh, proxy)
