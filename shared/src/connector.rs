@@ -34,7 +34,9 @@ use std::sync::Arc;
 pub use access_record::{AccessCapabilities, AccessRecord};
 pub use access_system::{AccessSection, DoorsSection, STATUS_STREAM, Sequence, SequenceExample, Step, Stream, Transport};
 pub use compile::sequences::{CompiledAccess, CompiledSequence, CompiledStream, Sequences};
-pub use compile::{CompiledConnector, CompiledFeed, CompiledLogin, CompiledLookup, CompiledOperation, CompiledRequest, ConnectorError};
+pub use compile::{
+    CompiledConnector, CompiledFeed, CompiledLogin, CompiledLookup, CompiledOperation, CompiledPreparation, CompiledRequest, ConnectorError,
+};
 pub use connection::Connection;
 pub use decode::read_anything;
 pub use decode::xml::read as read_xml;
@@ -43,7 +45,7 @@ pub use example::{Example, ExampleResult, FeedExample, RecordedResponse, run_exa
 pub use feed::{FeedFailure, FeedPage, PageContext, is_greater};
 pub use levels::{ConnectionAccess, IdRange, OnDrift};
 pub use login::{Authentication, Login, NO_SECRET, TokenLogin};
-pub use preparation::{CompiledPreparation, Preparation, Prepared};
+pub use preparation::{Preparation, Prepared};
 pub use record::{FeedRecord, SkippedRecord};
 pub use request::{Answer, Body, CallContext, Failure, OutgoingRequest};
 pub use sequence_run::{Next, SequenceRun, StepFailure};

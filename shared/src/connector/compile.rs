@@ -2,9 +2,8 @@
 
 pub(super) mod sequences;
 
-use super::errors::CompiledRule;
 use super::{
-    CompiledPreparation, Connector, EVERY_MIN_MS, Feed, Idempotency, Lookup, Method, Operation, RecordKind, RequestTemplate, TIMEOUT_MAX_MS,
+    Connector, EVERY_MIN_MS, ErrorRule, Feed, Idempotency, Lookup, Method, Operation, RecordKind, RequestTemplate, TIMEOUT_MAX_MS,
 };
 use crate::event::is_reserved;
 use crate::expression::Expression;
@@ -65,6 +64,14 @@ pub struct CompiledOperation {
 }
 
 #[derive(Clone, Debug)]
+pub struct CompiledPreparation {
+    pub request: CompiledRequest,
+    pub(super) keep: Option<Expression>,
+    pub(super) done: Option<Expression>,
+    pub(super) refuses: Vec<CompiledRule>,
+}
+
+#[derive(Clone, Debug)]
 pub struct CompiledLookup {
     pub request: CompiledRequest,
     pub(super) found: Option<Expression>,
@@ -94,6 +101,13 @@ pub struct CompiledLogin {
     pub(super) request: CompiledRequest,
     pub(super) token: Option<Expression>,
     pub lifetime_ms: u64,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct CompiledRule {
+    pub when: Expression,
+    pub explanation: Option<Expression>,
+    pub rule: ErrorRule,
 }
 
 /// The rules of the connector, and those of one operation or feed.

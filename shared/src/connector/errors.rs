@@ -1,20 +1,13 @@
 //! Checks the error rules of a connector, and finds the one that fits a response.
 
-use super::compile::{Checker, Rules};
+use super::compile::{Checker, CompiledRule, Rules};
 use super::request::evaluate;
 use super::{Answer, CompiledConnector, ErrorRule, Failure, Meaning};
-use crate::expression::{Expression, Variables};
+use crate::expression::Variables;
 use crate::value::Value;
 
 /// Characters of an explanation. It enters the log.
 const EXPLANATION_LEN_MAX: usize = 400;
-
-#[derive(Clone, Debug)]
-pub(super) struct CompiledRule {
-    pub when: Expression,
-    explanation: Option<Expression>,
-    pub rule: ErrorRule,
-}
 
 impl CompiledRule {
     /// One line of text. `None`: the rule has no explanation, or that fails or returns no text.

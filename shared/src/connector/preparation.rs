@@ -6,10 +6,8 @@
 //! After any failure they start again from the first, so each must be harmless to repeat.
 
 use super::compile::{Checker, REQUEST_VARIABLES, RESPONSE_VARIABLES};
-use super::errors::CompiledRule;
 use super::request::evaluate;
-use super::{Answer, CallContext, CompiledOperation, CompiledRequest, ErrorRule, Failure, RequestTemplate};
-use crate::expression::Expression;
+use super::{Answer, CallContext, CompiledOperation, CompiledPreparation, ErrorRule, Failure, RequestTemplate};
 use crate::json_pointer::join;
 use crate::value::Value;
 use serde::{Deserialize, Serialize};
@@ -29,14 +27,6 @@ pub struct Preparation {
     /// Rules over what was kept. The first that fits ends the call with its error.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub refuses: Vec<ErrorRule>,
-}
-
-#[derive(Clone, Debug)]
-pub struct CompiledPreparation {
-    pub request: CompiledRequest,
-    pub(super) keep: Option<Expression>,
-    done: Option<Expression>,
-    refuses: Vec<CompiledRule>,
 }
 
 /// How a call continues after a preparing request.
