@@ -1,5 +1,6 @@
 # Text messages, WhatsApp and voice calls: Twilio, Programmable Messaging and Voice, version 2010-04-01.
 # Ran against: Twilio's OpenAPI description, with Prism. It checks requests, and sends nothing.
+# `call` follows the same description, and ran only against our own mock.
 # Secret: `username` is the account SID or the SID of an API key, and `password` the auth token or the secret of the key.
 kind: connector
 name: twilio
