@@ -1,0 +1,75 @@
+// A guard watches the docks on a phone: bookings, a holder who stays too long, and the next free period.
+
+import assert from "node:assert/strict";
+import { mkdirSync } from "node:fs";
+import { after, before, test } from "node:test";
+import { Demo, until } from "./demo.mjs";
+
+const FOLDER = new URL("../../target/screenshots/", import.meta.url).pathname;
+const HOUR = 3_600_000;
+const RESOURCES = `
+{ kind: pool, name: ramps, title: Ramps, site: hq, units: [ { name: R1 }, { name: R2 }, { name: Yard, capacity: 2 } ] }
+---
+document: { dsl: '1.0.3', namespace: test, name: unload, version: '1.0.0', metadata: { spalla/scope: site, spalla/business-key: '\${ .plate }' } }
+do:
+  - book: { call: resource.allocate, with: { pool: ramps, unit: '\${ .unit }', period: '\${ .slot }' } }
+  - take: { if: $workflow.input.comes, call: resource.allocate, with: { pool: ramps } }
+  - stay: { wait: { days: 2 } }
+`;
+
+let demo;
+before(async () => {
+  mkdirSync(FOLDER, { recursive: true });
+  demo = await Demo.start();
+  await demo.declare(RESOURCES);
+});
+after(() => demo?.stop());
+
+function book(plate, unit, [from, until], comes = false) {
+  const slot = { from: new Date(from).toISOString(), until: new Date(until).toISOString() };
+  return demo.api("/instances", { flow: "test/unload", input: { plate, unit, slot, comes } });
+}
+
+test("the page of a pool follows its bookings without a reload, and fits a phone", async () => {
+  await until("the building has the pool", async () => (await demo.api("/pools")).data.find(({ name }) => name === "ramps").usage);
+  const page = await demo.as("gus", { viewport: { width: 390, height: 844 } });
+  await page.click('nav a[href="/pools"]');
+  await page.click('a[href="/pools/ramps"]');
+  await page.getByText("No one is waiting").waitFor();
+
+  const now = Date.now();
+  await until("the flow has reached the building", () => book("M-AB 12", "Yard", [now - HOUR, now + 3 * HOUR], true));
+  await book("B-CD 34", "Yard", [now - HOUR, now + 2 * HOUR]);
+  await book("K-EF 56", "R2", [now + HOUR, now + 4 * HOUR]);
+  await book("MU-L 305", "R1", [now - 2 * HOUR, Date.now() + 20_000], true);
+  await page.locator("li", { hasText: "MU-L 305" }).waitFor();
+  const { units } = (await demo.api("/pools/ramps")).data;
+  const end = Date.parse(units[0].leases[0].until);
+  await book("HH-W 7", "R1", [end, end + 2 * HOUR], true);
+  await page.locator("#queue", { hasText: "HH-W 7" }).waitFor();
+  await page.locator("li", { hasText: "MU-L 305" }).getByText("Over its time").waitFor({ timeout: 90_000 });
+  await page.getByText("A booking has begun, but its place is not free").waitFor();
+  assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), "the page is wider than the phone");
+  await page.screenshot({ path: `${FOLDER}bookings-phone.png`, fullPage: true });
+
+  await page.fill("#from", "2020-01-06T08:00");
+  await page.fill("#until", "2020-01-06T09:00");
+  await page.click("#check button");
+  await page.getByText(/That period is over\. The next free period is/).waitFor();
+  await page.setViewportSize({ width: 1280, height: 860 });
+  await page.screenshot({ path: `${FOLDER}bookings-desktop.png`, fullPage: true });
+  assert.deepEqual(page.problems, []);
+});
+
+test("the form of a pool sets its opening hours and the capacity of a unit", async () => {
+  await demo.declare(`{ kind: schedule, name: goods-in, hours: [ { days: [ mon ], from: '06:00', until: '18:00' } ] }`);
+  const page = await demo.as("olga");
+  await page.open("/settings/parking/edit?name=ramps");
+  await page.selectOption("#schedule", "goods-in");
+  await page.fill('[name="capacity.1"]', "3");
+  await page.screenshot({ path: `${FOLDER}bookings-form.png`, fullPage: true });
+  await page.click("main button.primary");
+  await page.waitForURL(/done=/);
+  const { data } = await demo.api("/resources/pool/ramps");
+  assert.deepEqual([data.schedule, data.units.map(({ capacity }) => capacity)], ["goods-in", [undefined, 3, 2]]);
+});
