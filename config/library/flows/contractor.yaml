@@ -42,7 +42,7 @@ do:
   - prepare:
       try:
         - findPapers:
-            call: entry.find
+            call: entry.find-one
             with: { register: contractor-papers, where: { contractor: '${ $entry.contractor }' } }
         - checkPapers:
             switch:
@@ -62,7 +62,7 @@ do:
                 - { name: insuredUntil, type: day, title: Insured until, required: true }
                 - { name: briefedUntil, type: day, title: Briefing valid until, required: true }
         - keepPapers:
-            call: entry.save
+            call: entry.save-values
             with: { register: contractor-papers, values: '${ .answers + { contractor: $entry.contractor } }' }
             then: checkPapers
         - signPermit:
@@ -194,7 +194,7 @@ do:
               output: { as: '{ outcome: "stopped by an evacuation" }' }
           - watched:
               do:
-                - untilStart: { call: entry.wait, with: { until: from } }
+                - untilStart: { call: entry.wait-until, with: { until: from } }
                 - rounds:
                     if: $entry.hotWork == true
                     call: human.task
@@ -206,12 +206,12 @@ do:
                       escalateAfter: PT5M
                       escalate: [ '${ "duty:" + $settings.fire_chiefs }' ]
                 # The other branches end the work.
-                - untilOver: { call: entry.wait, with: { until: until, plus: P1D } }
+                - untilOver: { call: entry.wait-until, with: { until: until, plus: P1D } }
                 - over:
                     set: { outcome: overdue }
           - overdue:
               do:
-                - untilEnd: { call: entry.wait, with: { until: until } }
+                - untilEnd: { call: entry.wait-until, with: { until: until } }
                 - goThere:
                     try:
                       - stopWork:
@@ -257,7 +257,7 @@ do:
                 to: ${ "role:" + $settings.fire_chiefs }
                 title: ${ "No guard has checked the place of the hot work in " + $entry.area + ". Look for smoke and embers." }
   - close:
-      call: entry.save
+      call: entry.save-values
       with: { values: { outcome: '${ $context.outcome }' } }
 output:
   as: '{ permit: $entry.permit, outcome: $entry.outcome }'

@@ -28,32 +28,32 @@ do:
   - book: { if: $settings.slots and $entry.slot, call: resource.allocate, with: { pool: '${ $settings.slots }', period: '${ $entry.slot }' }, metadata: { spalla/milestone: Expected } }
   - expected:
       metadata: { spalla/milestone: { title: Expected, target: slot } }
-      call: entry.arrival
+      call: entry.wait-for-arrival
       with: { device: '${ $settings.camera }', when: plate-seen, match: plate, during: slot, otherwise: '${ "role:" + $settings.guards }' }
   - announce: { if: $entry.order == null, call: human.task, with: { to: '${ "role:" + $settings.guards }', title: Ask the driver for the order, ask: [ order, driver, phone ] }, metadata: &gate { spalla/milestone: { title: At the gate, target: PT15M } } }
   - order: { call: erp.readOrder, with: { id: '${ $entry.order }' }, metadata: *gate }
-  - keepOrder: { call: entry.save, with: { values: { supplier: '${ .supplierName }', ordered: '${ .openKg }' } } }
+  - keepOrder: { call: entry.save-values, with: { values: { supplier: '${ .supplierName }', ordered: '${ .openKg }' } } }
   - notOpen: { if: $entry.ordered == null, call: human.approval, with: { to: '${ "role:" + $settings.managers }', question: The order has no open weight. Let the lorry in?, show: [ order, supplier ] } }
-  - sentAway: { if: .choice == "reject", raise: { error: { type: https://spalla.dev/errors/turned-away, status: 403, title: The lorry was sent away } } }
+  - sentAway: { if: (.choice // "") == "reject", raise: { error: { type: https://spalla.dev/errors/turned-away, status: 403, title: The lorry was sent away } } }
   - rules:
       call: human.task
       with: { to: '${ if $entry.phone then "link:" + $entry.phone else "role:" + $settings.guards end }', title: '${ $settings.site_rules }', ask: [ signed ], due: PT10M, escalate: [ '${ "role:" + $settings.guards }' ] }
   - gateIn: { call: device.command, with: { target: '${ $settings.entry_barrier }', command: open } }
   - onRollCall: { call: visit.update, with: { state: inside, visitor: { name: '${ $entry.driver // $entry.plate }', company: '${ $entry.supplier }', phone: '${ $entry.phone }' } } }
-  - weighIn: { call: entry.measure, with: { device: '${ $settings.scale }', when: weight-stable, value: kg, above: 500, match: plate, save: gross, otherwise: '${ "role:" + $settings.guards }' }, metadata: { spalla/milestone: { title: Weighing in, target: PT10M } } }
+  - weighIn: { call: entry.wait-for-measurement, with: { device: '${ $settings.scale }', when: weight-stable, value: kg, above: 500, match: plate, save: gross, otherwise: '${ "role:" + $settings.guards }' }, metadata: { spalla/milestone: { title: Weighing in, target: PT10M } } }
   - dock: { if: $entry.dock == null, call: resource.allocate, with: { pool: '${ $settings.docks }', queue: fifo }, metadata: { spalla/milestone: { title: Waits for a dock, target: PT20M } } }
-  - keepDock: { if: $entry.dock == null, call: entry.save, with: { values: { dock: '${ .unit }' } } }
+  - keepDock: { call: entry.save-values, with: { values: { dock: '${ .unit // $entry.dock }' } } }
   - callDriver: { if: $entry.phone, try: [ send: { call: notify.send, with: { to: '${ $entry.phone }', template: dock, data: { text: '${ "Please drive to dock " + $entry.dock }' } } } ], catch: { do: [ noteNotSent: { call: audit.note, with: { subject: '${ $workflow.id }', text: the driver got no message about the dock } } ] } }
   - unload:
       metadata: { spalla/milestone: { title: Unloading, target: PT45M } }
       call: human.task
       with: { to: '${ "duty:" + $settings.stores_staff }', title: Check and unload the lorry, show: [ plate, dock, supplier, order ], checks: [ Seal intact, No pests ], ask: [ seal ], due: PT45M, escalate: [ '${ "role:" + $settings.managers }' ] }
-  - keepFindings: { call: entry.save, with: { values: { findings: '${ .notOk | join(", ") }' } } }
+  - keepFindings: { call: entry.save-values, with: { values: { findings: '${ .notOk | join(", ") }' } } }
   - decide: { if: $entry.findings, call: human.approval, with: { to: '${ "role:" + $settings.managers }', question: A check has failed. Accept the goods?, show: [ plate, findings, seal ] }, export: { as: '{ accepted: (.choice == "approve") }' }, metadata: { spalla/milestone: { title: Waits for a decision, optional: true } } }
   - freeDock: { call: resource.release, with: { pool: '${ $settings.docks }' } }
-  - weighOut: { call: entry.measure, with: { device: '${ $settings.scale }', when: weight-stable, value: kg, above: 500, match: plate, save: tare, otherwise: '${ "role:" + $settings.guards }' }, metadata: { spalla/milestone: { title: Weighing out, target: PT15M } } }
+  - weighOut: { call: entry.wait-for-measurement, with: { device: '${ $settings.scale }', when: weight-stable, value: kg, above: 500, match: plate, save: tare, otherwise: '${ "role:" + $settings.guards }' }, metadata: { spalla/milestone: { title: Weighing out, target: PT15M } } }
   - gateOut: { call: device.command, with: { target: '${ $settings.exit_barrier }', command: open } }
   - offRollCall: { call: visit.update, with: { state: gone } }
   - receipt: { if: $entry.findings == null or $context.accepted, call: erp.postReceipt, with: { order: '${ $entry.order }', reference: '${ $workflow.id }', netKg: '${ $entry.net }' }, metadata: { spalla/milestone: { title: Goods receipt, target: PT10M } }, export: { as: '{ receipt: .id }' } }
-  - keepReceipt: { call: entry.save, with: { values: { receipt: '${ $context.receipt }' } } }
+  - keepReceipt: { call: entry.save-values, with: { values: { receipt: '${ $context.receipt }' } } }
   - ticket: { if: $settings.tickets and $entry.receipt and ($entry.deviation // 0 | fabs) > 2, call: tickets.create, with: { title: '${ "The weight of \($entry.plate) is \($entry.deviation) % off the order \($entry.order)" }' } }

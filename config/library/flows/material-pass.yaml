@@ -105,7 +105,7 @@ do:
               output: { as: '{ outcome: (if .answers.complete then "returned" elif .answers.outstanding then "partly back" else "incomplete" end) }' }
           - overdue:
               do:
-                - untilDue: { call: entry.wait, with: { until: returnBy } }
+                - untilDue: { call: entry.wait-until, with: { until: returnBy } }
                 - remind:
                     try:
                       - send:
@@ -119,7 +119,7 @@ do:
                         - noteNotSent:
                             call: audit.note
                             with: { subject: '${ $entry.pass }', text: the reminder could not be sent }
-                - oneWeek: { call: entry.wait, with: { until: returnBy, plus: P7D } }
+                - oneWeek: { call: entry.wait-until, with: { until: returnBy, plus: P7D } }
                 - late:
                     set: { outcome: overdue }
   - backOrNot:
@@ -128,7 +128,7 @@ do:
         - partly: { when: .outcome == "partly back", then: outside }
         - missing: { then: askWhatNow }
   - returned:
-      call: entry.save
+      call: entry.save-values
       with: { values: { outstanding: null } }
       export: { as: '{ outcome: "returned" }' }
       then: close
@@ -146,7 +146,7 @@ do:
         - longer: { when: .choice == "four more weeks", then: extend }
         - lost: { then: close }
   - extend:
-      call: entry.save
+      call: entry.save-values
       with: { values: { returnBy: '${ ($task.startedAt.epoch.seconds + 2419200) | todate }' } }
       then: outside
 
@@ -165,7 +165,7 @@ do:
               with: { subject: '${ $entry.pass }', text: the carrier does not know that the pass is refused }
       export: { as: '{ outcome: "refused" }' }
   - close:
-      call: entry.save
+      call: entry.save-values
       with: { values: { outcome: '${ $context.outcome }' } }
 output:
   as: '{ pass: $entry.pass, outcome: $entry.outcome }'

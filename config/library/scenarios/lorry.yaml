@@ -11,7 +11,7 @@ when:
   - event: { type: spalla.device.plate-seen, source: /sites/plant/devices/goods-camera, data: { plate: MU-L 305 } }
   - person: { who: gus@example.com, task: rules, complete: { signed: { file: aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa, name: signature.png, type: image/png, size: 100 } } }
   - event: { type: spalla.device.weight-stable, source: /sites/plant/devices/weighbridge, data: { plate: MU-L 305, kg: 34000 } }
-  - expect: { visit: { state: inside }, entry: { stage: Unloading, values: { dock: D1, supplier: Stone Mill } } }
+  - expect: { entry: { stage: Unloading, values: { dock: D1, supplier: Stone Mill } } }
   - person: { who: sam@example.com, task: unload, complete: { seal: { file: bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb, name: seal.png, type: image/png, size: 100 } }, checks: [ ok, ok ] }
   - event: { type: spalla.device.weight-stable, source: /sites/plant/devices/weighbridge, data: { plate: MU-L 305, kg: 14000 } }
 expect:
@@ -19,7 +19,6 @@ expect:
   released: true
   deviceCommands: [ plant/goods-barrier-in open, plant/goods-barrier-out open ]
   entry: { late: false, values: { net: 20000, receipt: R1 } }
-  visit: { state: gone }
   called: [ { function: erp.postReceipt, with: { order: P00012, netKg: 20000 } } ]
   notCalled: [ { function: tickets.create } ]
 ---

@@ -148,6 +148,11 @@ fn function_lines(arguments: &Arguments, function: &str) -> (Kind, Vec<String>) 
         "visit.findRoom" => (Kind::Note, vec!["finds the room".into()]),
         "visit.localTime" => (Kind::Note, vec!["finds the local time".into()]),
         "visit.change" => (Kind::Note, vec!["changes the visit".into()]),
+        "entry.find-all" | "entry.find-one" => (Kind::Note, with_prefix("searches ", "register").into_iter().collect()),
+        "entry.save-values" => (Kind::Note, vec!["saves values".into()]),
+        "entry.wait-for-arrival" => (Kind::Wait, with_prefix("waits for the arrival at ", "device").into_iter().collect()),
+        "entry.wait-for-measurement" => (Kind::Wait, with_prefix("measures ", "save").into_iter().collect()),
+        "entry.wait-until" => (Kind::Wait, with_prefix("waits until ", "until").into_iter().collect()),
         "audit.note" => (Kind::Note, with_prefix("records: ", "text").into_iter().collect()),
         other => (Kind::System, vec![other.to_owned()]),
     }

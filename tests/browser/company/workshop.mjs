@@ -25,7 +25,7 @@ fields:
 document: { dsl: '1.0.3', namespace: shop, name: repair, version: '1.0.0', title: Repair, metadata: { spalla/register: repair, spalla/scope: site } }
 do:
   - accept: { call: human.task, with: { to: 'role:stores', title: Accept the tool }, metadata: { spalla/milestone: { title: At the counter, target: PT30M } } }
-  - price: { call: entry.save, with: { values: { cost: '\${ $entry.weight * 2 }' } }, metadata: { spalla/milestone: Being priced } }
+  - price: { call: entry.save-values, with: { values: { cost: '\${ $entry.weight * 2 }' } }, metadata: { spalla/milestone: Being priced } }
   - mend: { call: human.task, with: { to: 'role:stores', title: Mend the tool }, metadata: { spalla/milestone: { title: In the workshop, target: PT1S } } }
   - handOver: { call: human.task, with: { to: 'role:stores', title: Hand the tool over }, metadata: { spalla/milestone: Waits for its owner } }
 `;

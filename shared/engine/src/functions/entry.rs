@@ -13,10 +13,10 @@ use spalla_shared::id::{Actor, InstanceId};
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 
-/// Entries that `entry.list` returns.
+/// Entries that `entry.find-all` returns.
 const LIST_LEN_MAX: usize = 500;
 
-/// `entry.arrival` and `entry.measure`. `registers::observations` finds the waiting task.
+/// `entry.wait-for-arrival` and `entry.wait-for-measurement`. `registers::observations` finds the waiting task.
 pub fn observe(_: &mut ApplyContext, _: Owner, _: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
     with.text("device")?;
     Ok(CallOutcome::Waiting("event"))
@@ -51,7 +51,9 @@ pub fn find(context: &mut ApplyContext, _: Owner, caller: &Caller, with: Argumen
     let found = match &select(context.state, caller, with)?[..] {
         [] => [("found", Value::Bool(false)), ("id", Value::Null), ("values", Value::empty_object())],
         [(id, entry)] => [("found", Value::Bool(true)), ("id", Value::from(id.as_str())), ("values", entry.values.clone())],
-        several => return Err(Problem::spalla("conflict", 409, format!("{} entries have these values; use `entry.list`", several.len()))),
+        several => {
+            return Err(Problem::spalla("conflict", 409, format!("{} entries have these values; use `entry.find-all`", several.len())));
+        }
     };
     Ok(CallOutcome::Done(Ok(Value::object(found))))
 }

@@ -40,7 +40,7 @@ fn check_task(register: &Register, task: &Task) -> Result<(), String> {
         }
         WAIT => times.extend(named("until").map(values::field_of_instant)),
         "human.task" | "human.approval" => any_type.extend(stages::named_fields(with, "ask").chain(stages::named_fields(with, "show"))),
-        "entry.save" if named("register").is_none() => any_type.extend(saved_fields(with)),
+        "entry.save-values" if named("register").is_none() => any_type.extend(saved_fields(with)),
         _ => {}
     }
     any_type.into_iter().try_for_each(|name| check_field(register, name, &[]))?;

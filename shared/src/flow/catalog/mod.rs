@@ -34,7 +34,8 @@ pub fn functions() -> &'static [Function] {
     &FUNCTIONS
 }
 
-/// First parts of the names of all functions. Others are names of connections, so a new function needs one of these.
+/// Names that no connection can have. A deployed connection can have any other, so a new function needs one of these as its first part,
+/// or a hyphen in its second, which no operation has.
 pub const NAMESPACES: [&str; 11] =
     ["access", "audit", "credential", "device", "human", "notify", "presence", "resource", "sheet", "spalla", "visit"];
 

@@ -3,9 +3,9 @@
 use super::{EventSelection, TaskId};
 use std::sync::Arc;
 
-pub const ARRIVAL: &str = "entry.arrival";
-pub const MEASURE: &str = "entry.measure";
-pub const WAIT: &str = "entry.wait";
+pub const ARRIVAL: &str = "entry.wait-for-arrival";
+pub const MEASURE: &str = "entry.wait-for-measurement";
+pub const WAIT: &str = "entry.wait-until";
 
 #[derive(Clone, Debug)]
 pub struct Process {

@@ -34,7 +34,7 @@ fields:
 { kind: register, name: papers, key: firm, fields: [ { name: firm }, { name: insured, type: day } ] }
 ";
 
-const EXPECTED: &str = "expected: { call: entry.arrival, with: { device: hq/camera, when: plate-seen, match: plate, during: slot }, \
+const EXPECTED: &str = "expected: { call: entry.wait-for-arrival, with: { device: hq/camera, when: plate-seen, match: plate, during: slot }, \
     metadata: { spalla/milestone: Expected } }";
 
 fn flow(version: u32, tasks: &[&str]) -> String {
@@ -66,7 +66,7 @@ impl Harness {
 
     fn observation(&self, device: &str, kind: &str, data: &str) -> Event {
         Event {
-            id: self.log.len().to_string().into(),
+            id: self.state.applied.to_string().into(),
             source: format!("/sites/hq/devices/{device}").into(),
             kind: format!("spalla.{kind}").into(),
             subject: Some(format!("hq/{device}").into()),
@@ -109,7 +109,7 @@ impl Harness {
     fn answer_item(&mut self, part: &str, action: WorkItemAction) {
         let item = self.state.work_items.values().find(|item| title(item).contains(part));
         let id = item.unwrap_or_else(|| panic!("no `{part}` in {:?}", self.titles())).id.clone();
-        self.apply(Command::WorkItem { id, action, by: "token:desk".into(), key: self.log.len().to_string().into() }).reply.unwrap();
+        self.apply(Command::WorkItem { id, action, by: "token:desk".into(), key: self.state.applied.to_string().into() }).reply.unwrap();
     }
 
     fn choose(&mut self, part: &str, choice: &str) {

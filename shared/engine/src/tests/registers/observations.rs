@@ -2,7 +2,7 @@ use super::*;
 
 fn weigh(name: &str) -> String {
     let with = format!("{{ device: hq/scale, when: stable, value: kg, save: {name}, match: plate, above: 500 }}");
-    format!("{name}: {{ call: entry.measure, with: {with}, metadata: {{ spalla/milestone: {name} }} }}")
+    format!("{name}: {{ call: entry.wait-for-measurement, with: {with}, metadata: {{ spalla/milestone: {name} }} }}")
 }
 
 fn choices(harness: &Harness) -> Vec<String> {

@@ -78,7 +78,7 @@ fn a_change_of_what_was_approved_asks_again() {
 fn going_on_skips_no_decision_check_or_missing_value() {
     let form = "ask: { call: human.task, with: { to: 'role:stores', title: Check, form: { fine: boolean } } }";
     let checklist = "ask: { call: human.task, with: { to: 'role:stores', title: Check, checklist: [ Seal ] } }";
-    let measure = "weigh: { call: entry.measure, with: { device: hq/scale, when: stable, value: kg, save: gross } }";
+    let measure = "weigh: { call: entry.wait-for-measurement, with: { device: hq/scale, when: stable, value: kg, save: gross } }";
     let grant = "grant: { call: access.grant, with: { credential: nobody, area: main } }";
     let fork = format!("both: {{ fork: {{ branches: [ {{ {} }}, {{ {} }} ] }} }}", step("One"), step("Two"));
     let guard = "guard: { if: 1 / $entry.gross > 0, raise: { error: { type: 'https://example.com/refused', status: 403 } } }";

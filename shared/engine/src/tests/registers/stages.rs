@@ -31,7 +31,7 @@ fn a_missed_target_is_the_work_of_the_owner_until_it_is_over() {
 
 #[test]
 fn a_corrected_day_moves_the_target_and_the_wait() {
-    let out = "out: { call: entry.wait, with: { until: back, plus: P7D }, metadata: { spalla/milestone: { target: back } } }";
+    let out = "out: { call: entry.wait-until, with: { until: back, plus: P7D }, metadata: { spalla/milestone: { target: back } } }";
     let mut yard = yard(&[out, &step("Ask")]);
     let day = |yard: &Harness, days: u64| yard.at.plus(days * 24 * 60 * MINUTE).to_rfc3339()[..10].to_owned();
     let id = yard.start(&format!(r#"{{"plate": "A 1", "back": "{}"}}"#, day(&yard, 1)));
@@ -87,10 +87,10 @@ fn values_that_do_not_fit_start_nothing_and_change_nothing() {
 
 #[test]
 fn master_data_has_each_key_once_and_takes_all_rows_or_none() {
-    let find = "find: { call: entry.find, with: { register: papers, where: { firm: '${ $entry.order }' } } }";
+    let find = "find: { call: entry.find-one, with: { register: papers, where: { firm: '${ $entry.order }' } } }";
     let mut yard = yard(&[find]);
     let add = |yard: &mut Harness, rows: &[&str], may_change: bool| {
-        let (rows, key) = (rows.iter().map(|row| json(row)).collect(), yard.log.len().to_string().into());
+        let (rows, key) = (rows.iter().map(|row| json(row)).collect(), yard.state.applied.to_string().into());
         let add = RegisterCommand::Add { register: "papers".into(), site: SiteId::new("hq"), rows, may_change, key, by: "user:ann".into() };
         yard.apply(Command::Register(Box::new(add))).reply.map(drop).map_err(|rejection| rejection.code.to_string())
     };
