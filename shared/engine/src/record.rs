@@ -1,7 +1,12 @@
 //! Records that `apply` produces for history and the audit trail. They are written asynchronously; (index, ordinal) identifies a record
 //! when the log is replayed.
 
-use crate::state::register::RegisterEntry;
+mod instance_status;
+mod register_entry;
+
+pub use instance_status::InstanceStatus;
+pub use register_entry::{ChangedValue, EntryChange, RegisterEntry, Run, Stay};
+
 use serde::{Deserialize, Serialize};
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{Actor, InstanceId, SiteId};
@@ -64,16 +69,6 @@ pub struct AuditRecord {
     /// Hash of the previous record, lower-case hex.
     pub previous: Arc<str>,
     pub hash: Arc<str>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum InstanceStatus {
-    Running,
-    Suspended,
-    Completed,
-    Faulted,
-    Cancelled,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -35,7 +35,7 @@ document: { dsl: '1.0.3', namespace: it, name: repair, version: '1.0.0', metadat
 do:
   - accept: { call: human.task, with: { to: 'role:stores', title: Accept it }, metadata: { spalla/milestone: At the counter } }
   - price: { call: entry.save-values, with: { values: { cost: '${ $entry.weight * 2 }' } }, metadata: { spalla/milestone: Being priced } }
-  - mend: { call: human.task, with: { to: 'role:stores', title: Mend it }, metadata: { spalla/milestone: { title: In the workshop, target: PT1S } } }
+  - fix: { call: human.task, with: { to: 'role:stores', title: Fix it }, metadata: { spalla/milestone: { title: In the workshop, target: PT1S } } }
 ";
 const NEW: &str = "/registers/repair/new";
 

@@ -1,7 +1,7 @@
 //! The one timer of an entry: for its targets, and for the times in its fields that it waits for. Each change computes it anew, so a
 //! corrected day moves it.
 
-use super::{entries, values, waiting};
+use super::{reports, values, waiting};
 use crate::core::context::ApplyContext;
 use crate::core::work_items;
 use crate::state::effect::Owner;
@@ -92,13 +92,13 @@ fn report(context: &mut ApplyContext, id: &InstanceId, due: Timestamp, stage: &s
     let title = if stage.is_empty() { format!("{subject} is late") } else { format!("{subject} is late: {stage}") };
     let data = [("about", "late"), ("subject", &subject), ("entry", id.as_str()), ("stage", stage)];
     let data = Value::object(data.map(|(name, text)| (name, Value::from(text))));
-    entries::audit(context, id, &Actor::system(), AuditAction::EntryLate, &[], vec![("stage", Value::from(stage))]);
+    reports::audit(context, id, &Actor::system(), AuditAction::EntryLate, &[], vec![("stage", Value::from(stage))]);
     let has_room = context.state.work_items.len() < work_items::WORK_ITEMS_MAX / 2;
     let item = has_room.then(|| work_items::open_without_flow(context, to, WorkItemKind::task(title.into()), data));
     if let Some(run) = context.state.run_mut(id) {
         (run.reported, run.late_item) = (Some(due), item);
     }
-    entries::announce(context, id, "late");
+    reports::announce(context, id, "late");
 }
 
 fn set_timer(state: &mut State, id: &InstanceId, due: Option<Timestamp>) {

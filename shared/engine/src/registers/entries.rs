@@ -1,17 +1,15 @@
-//! Opens, changes and closes entries, with their audit records and events.
+//! Opens, changes and closes entries.
 
+use super::reports::{announce, audit};
 use super::{clock, values};
 use crate::Rejection;
 use crate::core::attachments;
 use crate::core::context::ApplyContext;
-use crate::core::relay::{self, Receivers};
 use crate::record::{InstanceStatus, RecordBody};
 use crate::state::State;
-use crate::state::changes::Topic;
 use crate::state::register::{ChangedValue, EntryChange, RegisterEntry};
 use crate::state::retention::DAY_MS;
 use spalla_shared::audit::AuditAction;
-use spalla_shared::event::OwnEvent;
 use spalla_shared::flow::plan::Plan;
 use spalla_shared::id::{Actor, InstanceId, SiteId};
 use spalla_shared::resource::{ENTRIES_KEPT_DAYS_DEFAULT, Register};
@@ -143,7 +141,7 @@ pub(crate) fn close(context: &mut ApplyContext, id: &InstanceId, outcome: Instan
     clock::stop(context, id);
     audit(context, id, by, AuditAction::EntryClosed, &[], vec![("outcome", Value::from(&serde_json::json!(outcome)))]);
     announce(context, id, "closed");
-    context.state.entries.last_measured.retain(|_, (_, at)| context.now.since(*at) < super::observations::LEAVING_TIME_MS);
+    context.state.entries.last_measured.retain(|_, (_, at)| context.now.since(*at) < crate::state::register::LEAVING_TIME_MS);
     let now = context.time_of_day();
     let Some(mut closed) = context.state.entries.by_id.remove(id) else { return };
     let entry = Arc::make_mut(&mut closed);
@@ -156,51 +154,4 @@ pub(crate) fn close(context: &mut ApplyContext, id: &InstanceId, outcome: Instan
     let kept_until = context.now.plus(u64::from(kept_days.unwrap_or(ENTRIES_KEPT_DAYS_DEFAULT)) * DAY_MS);
     attachments::release(context, id.as_str(), kept_until);
     context.record(RecordBody::EntryClosed { id: id.clone(), entry: closed });
-}
-
-/// The audit trail outlasts the retention of a register, so it gets no personal values.
-pub(super) fn audit(
-    context: &mut ApplyContext,
-    id: &InstanceId,
-    by: &Actor,
-    action: AuditAction,
-    changed: &[ChangedValue],
-    mut data: Vec<(&str, Value)>,
-) {
-    let Some(entry) = context.state.entries.by_id.get(id) else { return };
-    let register = context.state.registers.get(&entry.register);
-    let is_personal = |name: &str| register.and_then(|register| register.field(name)).is_none_or(|field| field.personal);
-    let shown = |change: &ChangedValue| match is_personal(&change.field) {
-        true => Value::object([("personal", Value::Bool(true))]),
-        false => Value::object([("from", change.from.clone()), ("to", change.to.clone())]),
-    };
-    data.push(("register", Value::String(entry.register.clone())));
-    if register.is_some_and(|register| !is_personal(&register.key)) {
-        data.push(("label", Value::String(entry.label.clone())));
-    }
-    if !changed.is_empty() {
-        data.push(("values", Value::object(changed.iter().map(|change| (&change.field, shown(change))))));
-    }
-    context.audit(by.clone(), action, id.as_str(), Value::object(data));
-}
-
-/// For pages, and for the flows of the building.
-pub(super) fn announce(context: &mut ApplyContext, id: &InstanceId, step: &str) {
-    context.changed(Topic::Entries);
-    let is_wanted = context.state.interests.may_match_type(OwnEvent::EntryChanged.as_str());
-    let Some(entry) = context.state.entries.by_id.get(id).filter(|_| is_wanted) else { return };
-    let stage = entry.current_stay().map_or(Value::Null, |stay| Value::String(stay.stage.clone()));
-    let source = format!("/registers/{}", entry.register);
-    let data = Value::object([
-        ("register", Value::String(entry.register.clone())),
-        ("entry", Value::from(id.as_str())),
-        ("step", Value::from(step)),
-        ("stage", stage),
-        ("values", entry.values.clone()),
-    ]);
-    let mut event = context.new_event(OwnEvent::EntryChanged, source, Some(id.as_str().into()), data);
-    if let Some(instance) = context.state.instances.get(id) {
-        instance.lineage_for(None).stamp(&mut event);
-    }
-    relay::raise(context, event, Receivers::Group);
 }

@@ -16,6 +16,7 @@ pub mod personal_data;
 pub mod queries;
 pub(crate) mod questions;
 pub mod repair;
+mod reports;
 pub(crate) mod stages;
 mod values;
 mod waiting;

@@ -12,7 +12,7 @@ use crate::entry_budget::EntryBudget;
 use crate::record::InstanceStatus;
 use crate::state::State;
 use crate::state::interests::matches_statically;
-use crate::state::register::{Question, RegisterEntry};
+use crate::state::register::{LEAVING_TIME_MS, Question, RegisterEntry};
 use spalla_shared::event::{CHANGED, Event};
 use spalla_shared::field::{Field, Locale};
 use spalla_shared::flow::plan::{ARRIVAL, Plan, Task};
@@ -23,8 +23,6 @@ use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// After a measurement, the same thing can settle on the device again.
-pub(super) const LEAVING_TIME_MS: u64 = 2 * 60_000;
 /// Default of `early` and `late`.
 const TOLERANCE_MS: u64 = 30 * 60_000;
 

@@ -1,6 +1,6 @@
 //! Follows the tasks of a flow in its entry: the stage that it is in, the answers that it gets, and what people have approved.
 
-use super::{clock, entries};
+use super::{clock, entries, reports};
 use crate::core::context::ApplyContext;
 use crate::state::register::{RegisterEntry, Stay};
 use spalla_shared::diagram::stages::Stage;
@@ -40,7 +40,7 @@ pub(crate) fn task_started(context: &mut ApplyContext, id: &InstanceId, task: &T
     if let Some(run) = &mut entry.run {
         run.target = stage.target;
     }
-    entries::announce(context, id, "stage");
+    reports::announce(context, id, "stage");
     clock::review(context, id);
 }
 

@@ -1,15 +1,18 @@
 //! Registers and their open entries. A closed entry leaves the state in a record for the history.
 
 use super::shared_map::SharedMap;
-use crate::record::InstanceStatus;
+pub use crate::record::{ChangedValue, EntryChange, RegisterEntry, Run, Stay};
 use serde::{Deserialize, Serialize};
 use spalla_shared::flow::plan::FlowKey;
-use spalla_shared::id::{Actor, DeviceId, InstanceId, SiteId, WorkItemId};
+use spalla_shared::id::{DeviceId, InstanceId, SiteId, WorkItemId};
 use spalla_shared::resource::Register;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
+
+/// After a measurement, the same thing can settle on the device again.
+pub(crate) const LEAVING_TIME_MS: u64 = 2 * 60_000;
 
 pub type DeclaredRegisters = BTreeMap<Arc<str>, Arc<Register>>;
 
@@ -29,88 +32,6 @@ impl OpenEntries {
     }
 }
 
-/// All its times are times of day.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct RegisterEntry {
-    pub register: Arc<str>,
-    pub site: Option<SiteId>,
-    /// An object without the empty fields.
-    pub values: Value,
-    /// The text of the key field.
-    pub label: Arc<str>,
-    /// The search form of each value, in a line of its own.
-    pub search: Arc<str>,
-    pub opened_at: Timestamp,
-    pub opened_by: Actor,
-    /// From when its time runs.
-    pub began_at: Option<Timestamp>,
-    /// By the target of the register.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub due: Option<Timestamp>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub stays: Vec<Stay>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub changes: Vec<EntryChange>,
-    pub revision: u32,
-    /// While its flow runs.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub run: Option<Box<Run>>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub closed: Option<(Timestamp, InstanceStatus)>,
-}
-
-/// One time in a stage.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Stay {
-    pub stage: Arc<str>,
-    pub entered_at: Timestamp,
-    pub left_at: Option<Timestamp>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub due: Option<Timestamp>,
-    /// Who has answered last in it, and their choice.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub by: Option<Actor>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub result: Option<Arc<str>>,
-}
-
-/// What a person has done with an entry, outside of its work items.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct EntryChange {
-    pub at: Timestamp,
-    pub by: Actor,
-    pub action: Arc<str>,
-    pub reason: Arc<str>,
-    pub stage: Option<Arc<str>>,
-    pub values: Vec<ChangedValue>,
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct ChangedValue {
-    pub field: Arc<str>,
-    pub from: Value,
-    pub to: Value,
-}
-
-/// Tasks are known by their names here, because these outlast a new version of the flow.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Run {
-    /// Of the current stage.
-    pub target: Option<Arc<str>>,
-    /// For each top-level task in which somebody has decided or signed: the fields that this was about.
-    pub approved: BTreeMap<Arc<str>, BTreeSet<Arc<str>>>,
-    /// Tasks that have operated a device, or written to another system.
-    pub acted: BTreeSet<Arc<str>>,
-    /// Those of them that a person must confirm before they run again.
-    pub held: BTreeSet<Arc<str>>,
-    /// A device or a person has reported its arrival.
-    pub has_arrived: bool,
-    pub timer: Option<Timestamp>,
-    /// The newest missed target that the owner has been asked about.
-    pub reported: Option<Timestamp>,
-    pub late_item: Option<WorkItemId>,
-}
-
 /// What a device has seen or measured, and the entries that it may be about.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Question {
@@ -127,52 +48,6 @@ pub struct Question {
     pub expires_at: Timestamp,
 }
 
-impl RegisterEntry {
-    /// Null if the field is empty.
-    pub fn value(&self, field: &str) -> &Value {
-        self.values.get(field).unwrap_or(&Value::Null)
-    }
-
-    pub fn current_stay(&self) -> Option<&Stay> {
-        self.stays.last().filter(|stay| stay.left_at.is_none())
-    }
-
-    pub fn closed_at(&self) -> Option<Timestamp> {
-        self.closed.map(|(at, _)| at)
-    }
-
-    /// Lists sort and filter by it.
-    pub fn listed_at(&self) -> Timestamp {
-        self.began_at.unwrap_or(self.opened_at)
-    }
-
-    /// Of an open entry: the earliest target that applies now.
-    pub fn next_due(&self) -> Option<Timestamp> {
-        if self.closed.is_some() {
-            return None;
-        }
-        self.current_stay().and_then(|stay| stay.due).into_iter().chain(self.due).min()
-    }
-
-    pub fn is_late(&self, now: Timestamp) -> bool {
-        self.next_due().is_some_and(|due| due < now)
-    }
-
-    pub fn has_missed_a_target(&self, now: Timestamp) -> bool {
-        self.due.is_some_and(|due| due < self.closed_at().unwrap_or(now)) || self.stays.iter().any(|stay| stay.is_late(now))
-    }
-
-    pub fn duration_ms(&self) -> Option<u64> {
-        Some(self.closed_at()?.since(self.began_at?))
-    }
-}
-
-impl Stay {
-    pub fn is_late(&self, now: Timestamp) -> bool {
-        self.due.is_some_and(|due| due < self.left_at.unwrap_or(now))
-    }
-}
-
 impl Question {
     /// Adds an entry to the choices. Equal labels get numbers.
     pub fn offer(&mut self, label: &str, entry: &InstanceId, task: &Arc<str>) {
@@ -185,13 +60,6 @@ impl Question {
     /// The choice that starts an entry for an arrival.
     pub const NEW: &str = "new";
     pub const NONE: &str = "none";
-}
-
-impl Run {
-    /// The flow may come to tasks again that it has run.
-    pub fn hold_repetitions(&mut self) {
-        self.held = self.acted.clone();
-    }
 }
 
 impl super::State {

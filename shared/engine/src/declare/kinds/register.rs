@@ -5,6 +5,8 @@ use super::{semantics_of_expressions, text_list};
 use crate::core::context::ApplyContext;
 use crate::core::permission::Place;
 use crate::declare::flow_text::any_text;
+use crate::record::InstanceStatus;
+use crate::registers::entries;
 use crate::state::State;
 use spalla_shared::flow::plan::Plan;
 use spalla_shared::id::Actor;
@@ -89,12 +91,12 @@ impl Kind for Register {
         any_text(document, &|key, text| matches!(key, "register" | "spalla/register") && *text == *self.name)
     }
 
-    fn running_users(state: &State, name: &Arc<str>) -> Vec<String> {
-        let open = state.entries_of(name).count();
-        Vec::from_iter((open > 0).then(|| format!("{open} entries are open; close them first")))
-    }
-
-    fn remove(context: &mut ApplyContext, name: &Arc<str>, _: &Actor) -> bool {
+    /// A building must accept what the mesh group has decided, so its master data is closed. The history keeps it.
+    fn remove(context: &mut ApplyContext, name: &Arc<str>, by: &Actor) -> bool {
+        let master_data = context.state.entries_of(name).filter(|(_, entry)| entry.run.is_none());
+        for id in master_data.map(|(id, _)| id.clone()).collect::<Vec<_>>() {
+            entries::close(context, &id, InstanceStatus::Cancelled, by);
+        }
         context.state.registers.remove(name).is_some()
     }
 }
