@@ -92,7 +92,7 @@ async fn an_owner_repairs_an_entry_and_the_manager_reads_board_and_figures() {
     let late = shows(&mia, "/registers/repair", "entry-card warn").await;
     assert!(between(&late, "<h2>In the workshop", "</section>").contains("Late"), "{late}");
     assert!(mia.page("/registers").await.contains("1 late"));
-    repair(&sven, &entry, "go-on", &[("reason", "Mended")]).await;
+    repair(&sven, &entry, "go-on", &[("reason", "Fixed")]).await;
     shows(&mia, &entry, "Completed").await;
 
     let other = add(&sven, &[("field.serial", "S-2"), ("field.weight", "3")]).await;
