@@ -83,6 +83,7 @@ entry-due = fällig { $time }
 entry-owner = Zuständig
 entry-run = Verlauf des Ablaufs
 entry-open = { $entry } öffnen
+entry-work-stopped = { $subject } ist angehalten
 entry-work-late = { $subject } ist verspätet: { $stage }
 entry-choice-new = Ein neuer Eintrag
 entry-choice-none = Keiner davon
@@ -106,6 +107,7 @@ done-entry-close = Der Eintrag ist abgeschlossen.
 
 ## Reparatur
 entry-stopped-because = Hier geht es nicht weiter
+entry-stopped-empty = Ein Wert, den dieser Schritt braucht, ist leer.
 entry-owner-repairs = Beheben kann das: { $owner }.
 entry-action-correct = Korrigieren
 entry-action-retry = Erneut versuchen

@@ -83,6 +83,7 @@ entry-due = due { $time }
 entry-owner = Owner
 entry-run = Run of the flow
 entry-open = Open { $entry }
+entry-work-stopped = { $subject } has stopped
 entry-work-late = { $subject } is late: { $stage }
 entry-choice-new = A new entry
 entry-choice-none = None of these
@@ -106,6 +107,7 @@ done-entry-close = The entry is closed.
 
 ## Repair
 entry-stopped-because = This has stopped
+entry-stopped-empty = A value that this step needs is empty.
 entry-owner-repairs = Who can repair it: { $owner }.
 entry-action-correct = Correct
 entry-action-retry = Try again
