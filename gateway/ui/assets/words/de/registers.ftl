@@ -69,6 +69,7 @@ entry-no-stage = Nicht begonnen
 entry-state = Stand
 entry-stage = Station
 entry-stages = Stationen
+entry-by-link = Über einen Link beantwortet
 entry-stopped = Angehalten
 entry-late = Verspätet
 entry-stale = Evtl. veraltet

@@ -69,6 +69,7 @@ entry-no-stage = Not begun
 entry-state = State
 entry-stage = Stage
 entry-stages = Stages
+entry-by-link = Answered through a link
 entry-stopped = Stopped
 entry-late = Late
 entry-stale = May be old
