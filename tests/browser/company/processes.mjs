@@ -1,0 +1,108 @@
+// What people do with processes: the set-up of roles, pools and owners, entries, and the work items that they cause.
+
+import assert from "node:assert/strict";
+import { until } from "../demo.mjs";
+
+// Presses a button, and waits for the page that confirms it.
+export async function send(page, name) {
+  await Promise.all([page.waitForEvent("load"), page.press(name, page.locator("main"))]);
+  assert.match(page.url(), /done=/, await page.innerText("main"));
+}
+
+// By the label or the name of each control. `true` ticks a box, and an array several.
+export async function enter(page, values) {
+  for (const [name, value] of Object.entries(values)) {
+    const field = page.locator(`main [name='${name}']`).or(page.locator("main").getByLabel(name)).first();
+    if (Array.isArray(value)) for (const one of value) await page.check(`main [name^='${name}'][value='${one}']`);
+    else if (value === true) await field.check();
+    else if (await field.evaluate((element) => element.tagName === "SELECT")) await field.selectOption(value);
+    else await field.fill(value);
+  }
+}
+
+export async function addRole(page, title, allows) {
+  await page.open("/settings/roles/new");
+  await enter(page, { title, allows });
+  await send(page, "Save");
+}
+
+// The page counts on from the first unit.
+export async function addPool(page, title, site, first, count) {
+  await page.open("/settings/parking/new");
+  await enter(page, { title, site, "unit.0": first });
+  for (let row = 1; row < count; row++) await page.locator("[data-add-row]").click();
+  await send(page, "Save");
+}
+
+export async function addArea(page, title, doors) {
+  await page.open("/settings/areas/new");
+  await enter(page, { title, doors });
+  await send(page, "Save");
+}
+
+export async function useFlow(page, flow, site, values) {
+  await page.open("/flows/library");
+  await page.locator(`a[href='/flows/settings/spalla/${flow}'], a[href^='/flows/settings/spalla/${flow}?']`).first().click();
+  await page.goto(await page.locator(`.tabs a[href$='site=${site}']`).evaluate((tab) => tab.href));
+  await enter(page, { enabled: true, ...Object.fromEntries(Object.entries(values).map(([name, value]) => [`value.${name}`, value])) });
+  await page.save(`settings-${flow}`);
+  await Promise.all([page.waitForEvent("load"), page.locator("main button.primary").first().click()]);
+  assert.ok(await page.isVisible(".banner.good"), await page.innerText("main"));
+}
+
+export async function setOwner(page, register, owner) {
+  await page.open("/settings/registers");
+  await page.follow(register);
+  await enter(page, { owner });
+  await send(page, "Save");
+}
+
+// Returns the path of its page.
+export async function addEntry(page, register, values) {
+  await page.open(`/registers/${register}/new?site=plant`);
+  await enter(page, values);
+  await send(page, /^Add$/);
+  return new URL(page.url()).pathname;
+}
+
+// Waits until the page of an entry has this stage or outcome in its heading.
+export async function reaches(page, entry, state) {
+  const marks = async () => (await page.open(entry), page.locator(".entry-head .marks").getByText(state, { exact: true }).isVisible());
+  await until(`the entry is at ${state}`, marks).catch(async (error) => assert.fail(`${error.message}\n${await page.innerText("main")}`));
+}
+
+// The values on the page of an entry, by their titles.
+export function values(page) {
+  return page.locator("#values dt").evaluateAll((titles) => Object.fromEntries(titles.map((title) => [title.innerText, title.nextElementSibling.innerText])));
+}
+
+// The keys of the entries on a board, by stage; only stages that have some.
+export async function board(page, register) {
+  await page.open(`/registers/${register}`);
+  const read = (stage) => [stage.querySelector("h2").textContent, [...stage.querySelectorAll(".entry-card > strong")].map((key) => key.textContent)];
+  const stages = await Promise.all((await page.locator("section.stage:not(.is-empty)").all()).map((stage) => stage.evaluate(read)));
+  return Object.fromEntries(stages);
+}
+
+// The rows of the list that the page shows, each by the headings.
+export function rows(page) {
+  return page.locator("#entries tbody tr").evaluateAll((all) => {
+    const headings = [...document.querySelectorAll("#entries thead th")].map((heading) => heading.textContent);
+    return all.map((row) => Object.fromEntries([...row.cells].map((cell, at) => [headings[at], cell.innerText.trim()])));
+  });
+}
+
+// Opens the work item whose title has all these parts.
+export async function openWork(page, ...parts) {
+  const item = parts.reduce((found, hasText) => found.filter({ hasText }), page.locator("#work a.item")).first();
+  const address = async () => (await page.open("/my-work"), item.evaluateAll(([link]) => link?.href));
+  await page.goto(await until(`there is work: ${parts}`, address).catch(async (error) => assert.fail(`${error.message}\n${await page.innerText("main")}`)));
+}
+
+// Answers each line of a checklist with OK, except those in `notOk`.
+export async function check(page, notOk = []) {
+  for (const line of await page.locator("fieldset.checked-line").all()) {
+    const isOk = !notOk.includes(await line.locator("legend").first().innerText());
+    await line.getByLabel(isOk ? "OK" : "Not OK", { exact: true }).check();
+  }
+}

@@ -1,0 +1,167 @@
+// A food plant with a gate, a weighbridge and four docks, and its office elsewhere. Its processes are ready flows, set up in the pages.
+
+import assert from "node:assert/strict";
+import { after, afterEach, before, test } from "node:test";
+import { Company, PHONE, rollCall } from "./company/company.mjs";
+import { addTwilio, twilioService } from "./company/desk.mjs";
+import { addConnection, erpNext, zammad } from "./company/erp.mjs";
+import { addPool, addRole, board, enter, openWork, send, setOwner, useFlow, values } from "./company/processes.mjs";
+import { CAMERA, SCALE, WAY_IN, WAY_OUT, Yard, ZONE } from "./company/yard.mjs";
+import { until } from "./demo.mjs";
+
+// Sam works in the stores, with a phone; Gus is the guard; Mia manages the plant.
+let company, erp, helpdesk, twilio, yard, sam, gus, mia;
+
+before(async () => {
+  [erp, helpdesk, twilio] = await Promise.all([erpNext(), zammad(), twilioService()]);
+  company = await Company.start("mill", ["office", "plant"], {}, "\n[http_calls]\nallow_local = true\n");
+  const olive = company.operator;
+  await company.describe("office", { title: "Office", zone: ZONE, address: "Marktplatz 2\n80331 München" });
+  await company.describe("plant", { title: "Plant", zone: ZONE, address: "Mühlweg 9\n84453 Mühldorf" });
+  await addRole(olive, "Stores", ["view", "start", "approve"]);
+  await addRole(olive, "Manager", ["view", "approve"]);
+  sam = await company.hire("plant", "Sam Stone", "sam@mill.example", "stores", PHONE);
+  gus = await company.hire("plant", "Gus Gerber", "gus@mill.example", "guard");
+  mia = await company.hire("plant", "Mia Maurer", "mia@mill.example", "manager");
+  await company.addDevice(CAMERA, "Camera at the gate", "plate-camera");
+  await company.addDevice(SCALE, "Weighbridge", "weighbridge");
+  await company.addDevice(WAY_IN, "Entrance", "parking-barrier");
+  await company.addDevice(WAY_OUT, "Exit", "parking-barrier");
+  await addPool(olive, "Docks", "plant", "D1", 4);
+  await addTwilio(olive, company.sites.office.url, twilio);
+  await addConnection(olive, "erpnext", "erpnext", { url: erp.url });
+  await addConnection(olive, "zammad", "helpdesk", { url: helpdesk.url, customer: "stores@mill.example" });
+  await useFlow(olive, "lorry", "plant", {
+    camera: CAMERA, entry_barrier: WAY_IN, exit_barrier: WAY_OUT, scale: SCALE, docks: "docks", erp: "erpnext", tickets: "helpdesk", stores_staff: "stores", managers: "manager",
+  });
+  await setOwner(olive, "Lorries", "stores");
+  console.log(`set-up of the food plant: ${company.effort.clicks} clicks, ${company.effort.fields} fields`);
+  yard = new Yard({ company, erp, twilio, stores: sam, phone: await company.page("plant", PHONE) });
+  await sam.open("/registers");
+  await sam.shows("Lorries");
+});
+after(() => Promise.all([company, erp, helpdesk, twilio].map((part) => part?.stop())));
+afterEach(() => {
+  assert.deepEqual(company.problems.splice(0), []);
+  yard.assertBarriers();
+});
+
+async function assertRollCall(names) {
+  await until("the roll call", async () => String(await rollCall(gus, "plant")) === String(names)).catch(() => {});
+  assert.deepEqual(await rollCall(gus, "plant"), names);
+}
+
+test("a booked lorry goes from the gate to the goods receipt, and its driver is on the roll call in between", async () => {
+  const lorry = yard.lorry("MÜ-L 305", "Dora Lang");
+  await lorry.book();
+  await lorry.reaches("Expected");
+  // A camera knows no dashes, and reads a plate for as long as it sees it.
+  for (let time = 0; time < 3; time++) await lorry.isSeen("MÜL305");
+  await lorry.reaches("At the gate");
+  await assertRollCall([]);
+  await lorry.signsAndEnters();
+  await assertRollCall(["Dora Lang"]);
+  await lorry.isSeen();
+
+  await lorry.weighsIn(23_880);
+  // It rolls forward on the weighbridge, which then is empty.
+  for (const kg of [37_900, 0]) await lorry.weighs(kg);
+  await lorry.message(/dock D1/);
+  await lorry.isUnloaded();
+  assert.deepEqual(erp.received(lorry.order), []);
+  await lorry.leaves();
+  await lorry.reaches("Completed", mia);
+  const shown = await values(mia);
+  assert.deepEqual([shown.Supplier, shown.Dock, shown["Goods receipt"]], ["Stone Mill", "D1", "MAT-PRE-00001"]);
+  assert.match(shown["Net weight"], /^23,?880 kg$/);
+  await mia.waitForFunction(() => [...document.querySelectorAll("#values img")].filter((picture) => picture.naturalWidth).length === 2);
+  await mia.save("lorry");
+  assert.deepEqual([erp.received(lorry.order), helpdesk.tickets], [[23.88], []]);
+  await assertRollCall([]);
+  await gus.open("/my-work");
+  assert.equal(await gus.locator("#work a.item").count(), 0, "the guard was asked nothing");
+});
+
+test("a lorry that is early waits for the guard, and its weight, which is 3 % short, becomes a ticket", async () => {
+  const lorry = yard.lorry("RO-E 12", "Emil Früh");
+  await lorry.book(180);
+  await lorry.isSeen();
+  await openWork(gus, "RO-E 12", "not expected now");
+  await gus.save("early");
+  await lorry.reaches("Expected");
+  await send(gus, /^RO-E 12/);
+  await lorry.delivers(23_280);
+  await lorry.reaches("Completed");
+  assert.deepEqual(erp.received(lorry.order), [23.28]);
+  assert.equal(helpdesk.tickets.length, 1);
+  assert.match(helpdesk.tickets[0].title, new RegExp(`RO-E 12 is -3 % off the order ${lorry.order}`));
+});
+
+test("the guard sends a stranger away, and starts an entry for a lorry that was not announced", async () => {
+  const lorry = yard.lorry("PA-U 77", "Uwe Neu");
+  await lorry.isSeen("M-XY 1");
+  await openWork(gus, "M-XY 1");
+  await send(gus, "None of these");
+  await lorry.isSeen();
+  await openWork(gus, "PA-U 77");
+  await send(gus, "A new entry");
+  await openWork(gus, "Ask the driver for the order", "PA-U 77");
+  lorry.entry = await gus.getByRole("link", { name: "Open PA-U 77" }).getAttribute("href");
+  await enter(gus, lorry.papers);
+  await gus.save("unannounced");
+  await send(gus, "Done");
+  assert.deepEqual(await board(gus, "lorry"), { "At the gate": ["PA-U 77"] });
+  await lorry.delivers();
+  await lorry.reaches("Completed");
+  assert.deepEqual(erp.received(lorry.order), [24]);
+});
+
+test("the guard finds the lorry whose plate was misread; its seal is broken, and refused goods are not posted", async () => {
+  const lorry = yard.lorry("AÖ-B 808", "Bea Bruch");
+  await lorry.book();
+  await lorry.isSeen("AO-8 8O8");
+  await openWork(gus, "AO-8 8O8");
+  await lorry.reaches("Expected");
+  await send(gus, /^AÖ-B 808/);
+  await lorry.signsAndEnters();
+  await lorry.weighsIn();
+  await lorry.isUnloaded(["Seal intact"]);
+  await openWork(mia, "Accept the goods?", "AÖ-B 808");
+  await mia.shows("Seal intact");
+  await mia.waitForFunction(() => document.querySelector("img.attached")?.naturalWidth);
+  await mia.save("broken-seal");
+  await send(mia, "Reject");
+  await lorry.reaches("Weighing out");
+  await yard.opens(WAY_OUT, () => lorry.weighs(38_000));
+  await lorry.reaches("Completed");
+  assert.deepEqual([erp.received(lorry.order), helpdesk.tickets.length], [[], 1]);
+  await assertRollCall([]);
+});
+
+test("the ERP system refuses a receipt, and the stores repair that on a phone", async () => {
+  const lorry = yard.lorry("TS-R 40", "Rolf Rau");
+  erp.refusals.set(lorry.order, `Row 1: <strong>${lorry.order}</strong> belongs to the closed year`);
+  await lorry.book();
+  await lorry.isSeen();
+  await lorry.delivers();
+  await assertRollCall([]);
+  await openWork(sam, "TS-R 40", "belongs to the closed year");
+  await sam.save("refused");
+  await sam.follow("Open TS-R 40");
+  await sam.shows(`ERPNext refuses: Row 1: ${lorry.order} belongs to the closed year`);
+  await sam.save("stopped");
+  await lorry.reaches("Stopped", gus);
+  assert.equal(await gus.getByRole("button", { name: "Try again" }).count(), 0, "only the owner repairs");
+
+  const replacement = erp.order("Stone Mill", 24);
+  await sam.follow("Correct");
+  await enter(sam, { "field.order": replacement, reason: "Purchasing has made a new order" });
+  await sam.save("correct");
+  await send(sam, "Save");
+  await send(sam, "Try again");
+  await lorry.reaches("Completed");
+  await sam.shows(`${lorry.order} → ${replacement}`);
+  assert.deepEqual([erp.received(lorry.order), erp.received(replacement)], [[], [24]]);
+  await sam.open("/my-work");
+  assert.equal(await sam.locator("#work a.item").count(), 0);
+});
