@@ -5,7 +5,7 @@ use super::{Browser, between};
 use crate::PROGRAM;
 use crate::isolated_site::wait_mirrored;
 use serde_json::json;
-use spalla_tests::{Mesh, until};
+use spalla_tests::Mesh;
 
 const RESOURCES: &str = "
 { kind: site, name: plant, time_zone: Asia/Kolkata }
@@ -32,13 +32,13 @@ async fn a_building_that_is_cut_off_shows_its_bookings_its_queue_and_the_next_fr
     let olga = Browser::log_in(&mesh.nodes[0].api, "olga").await;
     let form = "/settings/parking/edit?name=docks";
     let page = olga.page(form).await;
-    let version = between(&page, "name=\"version\" value=\"", "\"");
-    let fields = [("version", version), ("title", "Docks"), ("site", "plant"), ("schedule", "day"), ("unit.0", "D1"), ("capacity.0", "2")];
-    olga.submit(form, form, &fields).await;
+    let version = between(&page, "name=\"version\" value=\"", "\"").replace("&quot;", "\"");
+    let fields =
+        [("version", version.as_str()), ("title", "Docks"), ("site", "plant"), ("schedule", "day"), ("unit.0", "D1"), ("capacity.0", "2")];
+    let saved = olga.submit(form, form, &fields).await;
+    assert!(saved.location.ends_with("done=settings-applied"), "{saved:?}");
     wait_mirrored(&mesh, "plant", &[1]).await;
     let gus = Browser::log_in(&mesh.nodes[1].api, "gus").await;
-    let sees_capacity = async || gus.api.try_get("/pools/docks").await.filter(|pool| pool.data()["places"] == 2).map(drop);
-    until("the change has reached the plant", sees_capacity).await;
     mesh.nodes[0].kill();
 
     // A Monday, from 09:30 to 10:30 at the plant.
