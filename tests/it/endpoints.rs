@@ -60,6 +60,7 @@ fn only_daily_operation_needs_no_signature_from_the_cloud_and_a_responder_does_l
         let expected = match path {
             "/instances" | "/work-items/{id}/complete" | "/sites/{site}/alarms/{id}/handling" => FromCloud::Response,
             "/visits" | "/visit-lists" | "/visits/{id}/change" | "/visits/{id}/cancel" => FromCloud::Operation,
+            "/registers/{name}/entries" => FromCloud::Operation,
             _ => FromCloud::Signed,
         };
         let target = path.replace(['{', '}'], "") + "?site=hq";

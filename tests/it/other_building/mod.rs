@@ -132,7 +132,8 @@ async fn try_everything(company: &Company, role: &str, api: &Api) -> Vec<String>
         (own(HIDDEN), [403, 404].as_slice()),
         (own(REFUSED), &[403, 404]),
         (any(DECLARED), &[403]),
-        (own(FILTERED), &[200, 403]),
+        // A register is unknown to those who may not see it.
+        (own(FILTERED), &[200, 403, 404]),
         (any(SHARED), &[]),
     ];
     let mut found = Vec::new();

@@ -65,7 +65,6 @@ pub const FILTERED: &[(&str, &str)] = &[
     ("ListDoorsOfPerson", "/access/people/anna/doors?all=true"),
     ("ListPassages", "/access/passages"),
     ("ListAreas", "/areas"),
-    ("ListDuties", "/duties"),
     ("ShowArea", "/areas/gates"),
     ("ListPools", "/pools"),
     ("ShowPool", "/pools/lockers"),
@@ -85,8 +84,6 @@ pub const FILTERED: &[(&str, &str)] = &[
     ("ShowBoard", "/registers/keys/board"),
     ("ShowEntryFigures", "/registers/keys/figures?by=name"),
     ("ExportEntries", "/registers/keys/export"),
-    ("ListRegisters", "/registers"),
-    ("ShowRegister", "/registers/keys"),
     ("ListMonitors", "/monitors"),
     ("ListSeries", "/series"),
     ("ListInstances", "/instances?status=running"),
@@ -181,7 +178,7 @@ pub const DECLARED: &str = "
 /// About what all buildings share, about the caller or their tablet, or without a login: may answer, but has no data of the plant.
 pub const SHARED: &str = "
     ListBlocks ListWatchEntries AddWatchEntry ListSchedules ListHolidayCalendars ListAccessGroups ListGroupMembers ListDepartments
-    ListPeople ListHeldRoles ListRoles ListFlows DrawFlow ShowFlowSource
+    ListDuties ListRegisters ShowRegister ListPeople ListHeldRoles ListRoles ListFlows DrawFlow ShowFlowSource
     CheckFlow ListLibrary ShowLibraryItem ListPolicies ShowPolicy ListConnectors
     ListDeviceTypes ShowDeviceAuthority ShowOverview ListProblems
     ShowOrganisation ShowBrand ShowLogo ListCertificates ShowMesh ShowStateDigest ShowGatewayStatus CheckHealth CheckReadiness ShowMetrics

@@ -30,7 +30,6 @@ endpoints! {
         response: Data<EntryImport>,
         errors: { 400: "The file cannot be read, has no rows, or has too many" },
         access: Handler,
-        from_cloud: Operation,
     }
 }
 
