@@ -162,6 +162,7 @@ async fn openapi_documents_every_route(node: &Node) {
                         415
                     }
                 }
+                "/api/v1/links/{token}/attachments" | "/api/v1/links/{token}/attachments/{file}" => 404,
                 // The login page shows them; this mesh has no logo.
                 "/api/v1/organisation/brand" => 200,
                 "/api/v1/organisation/logo" if method == "get" => 404,
