@@ -6,6 +6,7 @@ use crate::state::register::RegisterEntry;
 use spalla_shared::erasure::{Erasure, NameFilter};
 use spalla_shared::field::{Field, Locale};
 use spalla_shared::id::Actor;
+use spalla_shared::recipient;
 use spalla_shared::resource::Register;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -37,6 +38,10 @@ pub fn erase(register: Option<&Register>, entry: &mut RegisterEntry, erasure: &E
         }
         for change in &mut entry.changes {
             change.values.retain(|changed| personal.iter().all(|field| field.name != changed.field));
+        }
+        // Whoever answers through a link is named by their address.
+        for stay in &mut entry.stays {
+            stay.by.take_if(|by| by.as_str().starts_with(recipient::LINK));
         }
     } else if !erasure.is_named_in(entry) {
         return;
