@@ -72,11 +72,11 @@ impl Declaration for Rota {
     }
 
     fn check_rules(&self) -> Vec<Diagnostic> {
-        let error = |list: &str, index: usize, (key, problem, fix): Mistake| {
+        let locate = |list: &str, index: usize, (key, problem, fix): Mistake| {
             Diagnostic::error("bad-value", format!("/{list}/{index}/{key}"), problem).suggest(fix)
         };
-        let shifts = self.shifts.iter().enumerate().filter_map(|(index, shift)| Some(error("shifts", index, shift.mistake()?)));
-        let exceptions = self.exceptions.iter().enumerate().filter_map(|(index, one)| Some(error("exceptions", index, one.mistake()?)));
+        let shifts = self.shifts.iter().enumerate().filter_map(|(index, shift)| Some(locate("shifts", index, shift.mistake()?)));
+        let exceptions = self.exceptions.iter().enumerate().filter_map(|(index, one)| Some(locate("exceptions", index, one.mistake()?)));
         shifts.chain(exceptions).collect()
     }
 }

@@ -12,6 +12,11 @@ use spalla_shared::resource::Person;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+/// The open work items, without those about incidents.
+pub fn questions(state: &State) -> impl Iterator<Item = &WorkItem> {
+    state.work_items.values().filter(|item| !state.is_about_incident(&item.owner))
+}
+
 /// Units that instances hold, by pool. Pools without held units are omitted.
 pub fn held_units(state: &State) -> BTreeMap<Arc<str>, Vec<Arc<str>>> {
     let of_instances = |pool: &PoolState| -> Vec<Arc<str>> {

@@ -3,7 +3,7 @@
 
 use super::World;
 use super::fault_injection::{answers, generate};
-use super::inspect::is_assignee;
+use super::inspect::{is_assignee, questions};
 use super::scenario::{Scenario, ScenarioRun, calling_task, read, status};
 use crate::record::RecordBody;
 use crate::state::work_item::{WorkItem, WorkItemKind};
@@ -104,7 +104,7 @@ impl Recorder<'_> {
 
     /// Returns false if nothing can happen any more.
     fn advance(&mut self) -> bool {
-        let items: Vec<WorkItem> = self.run.world.state.work_items.values().cloned().collect();
+        let items: Vec<WorkItem> = questions(&self.run.world.state).cloned().collect();
         let answers: Vec<Json> = items.iter().filter_map(|item| self.answer(item)).collect();
         let world = &self.run.world;
         let events = generate::for_listeners(&world.state, world.at, 0).into_iter();

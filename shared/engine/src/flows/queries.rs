@@ -1,7 +1,7 @@
 //! What gateways ask about flows, their instances, and the calls that these wait for.
 
-use crate::state::effect::Effect;
-use crate::state::instance::Instance;
+use crate::state::effect::{Effect, Owner};
+use crate::state::instance::{Instance, Wait};
 use crate::state::pool::PoolState;
 use crate::state::{Flow, State};
 use crate::version_order;
@@ -144,6 +144,14 @@ impl State {
 
     pub fn count_incidents(&self) -> usize {
         self.open_instances().filter(|instance| instance.incident.is_some()).count()
+    }
+
+    /// Whether the work item of `owner` asks what to do about an incident, and is no question of the flow.
+    pub(crate) fn is_about_incident(&self, owner: &Owner) -> bool {
+        let Owner::Token { instance, token, generation } = owner else { return false };
+        let token = self.instances.get(instance).and_then(|instance| instance.tokens.get(token));
+        self.rules().incidents_are_work()
+            && token.is_some_and(|token| token.generation == *generation && matches!(token.wait, Wait::Incident { .. }))
     }
 
     pub fn plan_of_instance(&self, id: &InstanceId) -> Option<&Arc<Plan>> {

@@ -112,7 +112,7 @@ fn rejected_visit_faults_and_unanswered_visit_is_an_incident() {
     assert_eq!(harness.ended(&rejected), Some((InstanceStatus::Faulted, "https://x/refused".into())));
     harness.advance(600_000);
     assert!(harness.instance(&unanswered).incident.as_ref().unwrap().problem.kind.ends_with("timeout"));
-    assert!(harness.state.work_items.is_empty(), "the work item was withdrawn");
+    assert!(harness.state.work_items.values().all(|item| harness.state.is_about_incident(&item.owner)), "the question was withdrawn");
     harness.operate(&unanswered, OperatorAction::Skip { output: json(r#"{"choice": "approve"}"#) }).reply.unwrap();
     sign(&mut harness);
     unlock(&mut harness);

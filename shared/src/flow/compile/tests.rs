@@ -127,7 +127,7 @@ fn function_calls_and_their_arguments_are_checked() {
         ("call: audit.note", "a: {", "bad-argument", "`subject` is missing"),
         ("call: audit.note, with: { subject: a, txt: b }", "txt", "bad-argument", "did you mean `text`?"),
         ("call: audit.note, with: { subject: 7, text: b }", "7", "bad-argument", "must be string, is number"),
-        ("call: human.approval, with: { to: reception, question: '${ .q }', choices: [ a ] }", "reception", "bad-argument", "(user|role)"),
+        ("call: human.approval, with: { to: reception, question: '${ .q }', choices: [ a ] }", "reception", "bad-argument", "(user|role|"),
         (
             "call: human.task, with: { to: 'role:a', title: t, form: { verified: bool } }",
             "verified",

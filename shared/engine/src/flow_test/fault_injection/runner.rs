@@ -6,7 +6,7 @@ use super::{generate, summary};
 use crate::command::{Accepted, Command, FlowSelector, OperatorAction, Reply, WorkItemAction};
 use crate::flow_test::environment::default_response;
 use crate::flow_test::function_call::FunctionCall;
-use crate::flow_test::inspect::{executing_node, is_assignee, unreleased_resources};
+use crate::flow_test::inspect::{executing_node, is_assignee, questions, unreleased_resources};
 use crate::flow_test::responses::{Response, Responses};
 use crate::flow_test::{World, template};
 use crate::record::{InstanceStatus, RecordBody};
@@ -227,7 +227,7 @@ impl<'a> Runner<'a> {
         }
         // Without time between them, rounds would never end.
         let is_answered = |item: &&WorkItem| !item.is_next_round() && self.next_assignee(item) != Assignee::AllDone;
-        if let Some(item) = self.state().work_items.values().find(is_answered).cloned() {
+        if let Some(item) = questions(self.state()).find(is_answered).cloned() {
             self.complete_work_item(&item);
             return true;
         }

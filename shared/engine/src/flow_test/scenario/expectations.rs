@@ -45,7 +45,7 @@ pub fn check(world: &World, environment: &Environment, id: Option<&InstanceId>, 
             }
             "deviceCommands" => device_commands(environment, expected).and_then(|actual| mismatch(expected.to_json(), actual.to_json())),
             "workItems" => {
-                let actual: Vec<&WorkItem> = world.state.work_items.values().collect();
+                let actual: Vec<&WorkItem> = inspect::questions(&world.state).collect();
                 let items = expected.as_array().unwrap_or_default();
                 let shown = || actual.iter().map(|item| describe_work_item(item)).collect::<Vec<_>>().join(", ");
                 if same_items(items, &actual) { None } else { mismatch(expected.to_json(), format!("[{}]", shown())) }

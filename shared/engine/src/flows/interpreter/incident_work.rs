@@ -6,7 +6,6 @@ use crate::flows::restore;
 use crate::record::InstanceStatus;
 use crate::state::changes::Topic;
 use crate::state::effect::Owner;
-use crate::state::instance::Wait;
 use crate::state::work_item::WorkItemKind;
 use serde_json::json;
 use spalla_shared::audit::AuditAction;
@@ -50,13 +49,6 @@ impl Interpreter<'_, '_> {
             work_items::withdraw(self.context, instance, |waiting| waiting == owner);
             self.context.changed(Topic::Entries);
         }
-    }
-
-    pub(super) fn is_about_incident(&self, owner: &Owner) -> bool {
-        let Owner::Token { instance, token, generation } = owner else { return false };
-        let token = self.instance(instance).and_then(|instance| instance.tokens.get(token));
-        self.context.state.rules().incidents_are_work()
-            && token.is_some_and(|token| token.generation == *generation && matches!(token.wait, Wait::Incident { .. }))
     }
 
     /// `output`: that of the work item.

@@ -131,7 +131,7 @@ impl<'a, 's> Interpreter<'a, 's> {
     /// Passes a result to the token that waits for it. It is late if the token's generation has changed.
     fn handle_result(&mut self, owner: &Owner, result: Result<Value, Problem>) {
         let Owner::Token { instance, token: number, generation } = owner else { return };
-        if self.is_about_incident(owner) {
+        if self.context.state.is_about_incident(owner) {
             return self.incident_answered(instance, *number, &result.unwrap_or_default());
         }
         let next = match result {
