@@ -227,7 +227,8 @@ impl<'a> Runner<'a> {
         }
         // Without time between them, rounds would never end.
         let is_answered = |item: &&WorkItem| !item.is_next_round() && self.next_assignee(item) != Assignee::AllDone;
-        if let Some(item) = questions(self.state()).find(is_answered).cloned() {
+        let item = questions(self.state()).find(is_answered).cloned();
+        if let Some(item) = item {
             self.complete_work_item(&item);
             return true;
         }
