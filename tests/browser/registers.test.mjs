@@ -24,6 +24,8 @@ test("the board follows a repair on a phone", async () => {
   await card("Being priced").getByText("Stopped").waitFor();
   await screenshot(wall, "board-wall");
 
+  await phone.getByRole("link", { name: "Processes" }).click();
+  await phone.waitForURL("/registers");
   await phone.getByRole("link", { name: "Repairs" }).click();
   await phone.getByRole("link", { name: "GM 7" }).click();
   await phone.getByRole("link", { name: "Correct" }).click();
