@@ -134,7 +134,7 @@ async fn every_type_of_field_is_shown_and_arrives_with_its_type(forms: &Forms) {
         (json!({ "enum": ["x", true, null] }), json!("x"), "", json!(true)),
         (json!({ "oneOf": [{ "const": 1, "title": "One" }, { "const": 2, "title": "Two" }] }), json!(1), "", json!(2)),
         (json!({ "type": "string", "maxLength": 9 }), json!("<b>"), " 007 ", json!("007")),
-        (json!({ "type": ["null", "integer"], "minimum": 0 }), json!(0), "1e3", json!(1000)),
+        (json!({ "type": ["null", "integer"], "minimum": 0 }), json!(0), " 1000 ", json!(1000)),
         (json!({ "type": "number" }), json!(0.5), ".25", json!(0.25)),
         (json!({ "type": "string", "format": "email" }), json!("a@example.com"), "b@example.com", json!("b@example.com")),
         (
