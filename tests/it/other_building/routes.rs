@@ -190,7 +190,7 @@ pub const SHARED: &str = "
 
 /// All that `approve` and `invite` allow, which nearly everybody has: one's own login, work, requests and guests.
 pub const EVERYBODY: &str = "
-    WhoAmI ChangePassword ListPasskeys StartPasskeyRegistration AddPasskey AnswerMachineLogin ListRoles StreamChanges
+    WhoAmI ChangePassword ListPasskeys StartPasskeyRegistration AddPasskey AnswerMachineLogin ListRoles StreamChanges ListRegisters
     ListWorkItems ListPendingChanges ListFlows ListRequestForms ListRequests
     UploadAttachment
     CreateVisit PreviewVisitList ListVisits ListVisitBuildings";
