@@ -41,6 +41,7 @@ do:
       export: { as: . }
   # The gate opens no earlier than an hour before the booked time.
   - untilDue:
+      if: ${ ($context.from | fromdate) - 3600 > $workflow.startedAt.epoch.seconds }
       wait: ${ "PT" + ([0, (($context.from | fromdate) - 3600 - $task.startedAt.epoch.seconds)] | max | floor | tostring) + "S" }
   - arrival:
       metadata: { spalla/milestone: { title: Arrival, next: The lorry is expected at the gate. } }
