@@ -145,7 +145,8 @@ test("the ERP system refuses a receipt, and the stores repair that on a phone", 
   await lorry.isSeen();
   await lorry.delivers();
   await assertRollCall([]);
-  await openWork(sam, "TS-R 40", "belongs to the closed year");
+  await openWork(sam, "TS-R 40", "has stopped");
+  await sam.shows("belongs to the closed year");
   await sam.save("refused");
   await sam.follow("Open TS-R 40");
   await sam.shows(`ERPNext refuses: Row 1: ${lorry.order} belongs to the closed year`);
