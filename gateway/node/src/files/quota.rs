@@ -9,7 +9,7 @@ pub const UPLOADED_MAX: usize = 200 << 20;
 /// Each file counts as at least this many bytes, which also limits their number.
 const COUNTED_MIN: usize = 200 << 10;
 
-/// By caller: when their period began, and the bytes since then.
+/// By caller: the start of their current period, and the bytes uploaded in it.
 #[derive(Default)]
 pub struct Quota(BTreeMap<String, (Instant, usize)>);
 
