@@ -4,7 +4,7 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: cold-chain
-  version: '2.1.0'
+  version: '2.2.0'
   title: Cold room too warm
   summary: The goods of a cold room that is too warm are moved, and then released or rejected.
   metadata:
@@ -96,15 +96,29 @@ do:
                       checklist: [ everything moved, temperature of the goods measured ]
                     output: { as: '{ outcome: "moved" }' }
       export: { as: '$context + { outcome: .outcome }' }
-  - judge:
-      metadata: { spalla/milestone: Release of the goods }
-      call: human.approval
-      with:
-        to: ${ "role:" + $settings.quality_staff }
-        question: '${ "The cold chain of " + $context.room + " was interrupted: " + $context.outcome + ". Release the goods?" }'
-        choices: [ release, reject ]
+  - review:
+      fork:
+        compete: true
+        branches:
+          - judge:
+              metadata: { spalla/milestone: Release of the goods }
+              call: human.approval
+              with:
+                to: ${ "role:" + $settings.quality_staff }
+                question: '${ "The cold chain of " + $context.room + " was interrupted: " + $context.outcome + ". Release the goods?" }'
+                choices: [ release, reject ]
+          # Only a room that was cold again, and so still has its goods.
+          - warmAgain:
+              listen:
+                to:
+                  one:
+                    with: { type: spalla.changed.temperature, data: '${ .value > $settings.limit }', lasted: PT10M }
+                    correlate: { device: { from: .source, expect: '${ if $context.outcome == "cold again" then $context.source else "" end }' } }
+              output: { as: '{ choice: "again" }' }
+              export: { as: '$context + { lost: false }' }
   - decide:
       switch:
+        - again: { when: .choice == "again", then: save }
         - released: { when: .choice == "release", then: record }
         - rejected: { then: quarantine }
   - quarantine:

@@ -8,6 +8,7 @@ document:
   version: '1.0.0'
   title: Excursion of a monitor
   summary: Somebody is sent when a monitor finds a reading out of its limits or a sensor silent. Goods are moved, and then released or rejected.
+  tags: { replaces: spalla/cold-chain spalla/sensor-limit }
   metadata:
     spalla/scope: site
     spalla/business-key: ${ .[0].data.monitor }

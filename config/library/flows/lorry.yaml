@@ -6,6 +6,7 @@ document:
   version: '1.0.0'
   title: Lorry
   summary: A lorry is recognised at the gate, weighed, checked and unloaded, and its goods are booked.
+  tags: { replaces: spalla/delivery spalla/goods-gate }
   metadata:
     spalla/scope: site
     spalla/register: lorry

@@ -81,3 +81,17 @@ when:
 expect:
   status: completed
   output: { outcome: cold again }
+---
+scenario: The room gets warm again while the goods wait for their release
+given:
+  resources: [ ../flows/cold-chain.yaml, ../settings/cold-chain.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+when:
+  - event: { type: spalla.telemetry.temperature, source: /sites/plant/devices/cold-room-1, data: { device: plant/cold-room-1, value: 11 } }
+  - wait: PT10M
+  - event: { type: spalla.telemetry.temperature, source: /sites/plant/devices/cold-room-1, data: { device: plant/cold-room-1, value: 4 } }
+  - wait: PT5M
+  - expect: { workItems: [ { to: 'role:quality' } ] }
+  - event: { type: spalla.telemetry.temperature, source: /sites/plant/devices/cold-room-1, data: { device: plant/cold-room-1, value: 20 } }
+  - wait: PT10M
+expect:
+  workItems: [ { to: 'role:facility' } ]

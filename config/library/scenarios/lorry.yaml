@@ -149,7 +149,7 @@ when:
   - event: { type: spalla.device.weight-stable, source: /sites/plant/devices/weighbridge, data: { plate: MU-L 305, kg: 34000 } }
   - person: { who: sam@example.com, task: unload, complete: { seal: { file: bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb, name: seal.png, type: image/png, size: 100 } }, checks: [ ok, ok ] }
   - event: { type: spalla.device.weight-stable, source: /sites/plant/devices/weighbridge, data: { plate: MU-L 305, kg: 14000 } }
-  - expect: { status: incident, workItems: [ { data: { about: stopped } } ] }
+  - expect: { status: incident, entry: { stage: Goods receipt } }
   - entry: { action: correct, values: { order: P00013 } }
   - entry: { action: retry }
 expect:

@@ -30,15 +30,6 @@ struct SiteFlows;
 #[folder = "../../config/library/flows/"]
 struct LibraryFlows;
 
-/// Ready flows that another one has replaced, each with its successor. The library offers them only to a mesh that has them. Their files
-/// stay, so that their names keep working. A tag in the file would need a new version, which every such mesh would be asked to deploy.
-const SUCCESSORS: &[(&str, &str)] = &[
-    ("spalla/cold-chain", "spalla/excursion"),
-    ("spalla/sensor-limit", "spalla/excursion"),
-    ("spalla/delivery", "spalla/lorry"),
-    ("spalla/goods-gate", "spalla/lorry"),
-];
-
 static ITEMS: LazyLock<Vec<Item>> = LazyLock::new(|| {
     let flows = [folder::<Flows>(Kind::Flow), folder::<SiteFlows>(Kind::Flow), folder::<LibraryFlows>(Kind::Flow)];
     let others = [folder::<Profiles>(Kind::Profile), folder::<Connectors>(Kind::Connector)];
@@ -158,9 +149,16 @@ impl Item {
         if let Resource::Flow(flow) = self.resource()? { flow.document.get("document")?.get(key) } else { None }
     }
 
-    /// The name of the ready flow that has replaced this one.
+    /// The ready flow that names this one in its tag `replaces`. The file of this one stays, so that its name keeps working.
     pub fn successor(&self) -> Option<&'static str> {
-        SUCCESSORS.iter().find(|(replaced, _)| *replaced == self.name).map(|(_, successor)| *successor)
+        if self.kind != Kind::Flow {
+            return None;
+        }
+        let replaces = |other: &&Item| {
+            let names = other.head("tags").and_then(|tags| tags.get("replaces")?.as_str());
+            names.is_some_and(|names| names.split(' ').any(|name| name == self.name))
+        };
+        Kind::Flow.items().find(replaces).map(|other| &*other.name)
     }
 
     /// Whether lists show it to this mesh.

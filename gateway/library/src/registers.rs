@@ -12,7 +12,8 @@ struct Registers;
 
 /// Those that the flows name, and that neither the mesh nor `resources` have.
 pub fn missing<'a>(state: &State, resources: impl Iterator<Item = &'a Resource>) -> Vec<Resource> {
-    let (mut named, mut declared) = (BTreeSet::new(), BTreeSet::new());
+    let mut named = BTreeSet::new();
+    let mut declared = BTreeSet::new();
     for resource in resources {
         match resource {
             Resource::Flow(flow) => collect_names(&flow.document, &mut named),

@@ -49,7 +49,9 @@ pub fn period(language: &str, from: Option<&str>, until: Option<&str>, is_daily:
 /// A length of time in its two largest units, rounded down: `45 s`, `12 min`, `1 h 30 min`, `2 days 3 h`.
 pub fn span(language: &str, millis: u64) -> String {
     let part = |unit: &str, count: u64| counted(language, &format!("time-span-{unit}"), count);
-    let (seconds, minutes, hours) = (millis / 1000, millis / 60_000, millis / 3_600_000);
+    let seconds = millis / 1000;
+    let minutes = millis / 60_000;
+    let hours = millis / 3_600_000;
     match (hours / 24, hours % 24, minutes % 60) {
         (0, 0, 0) => part("seconds", seconds),
         (0, 0, minutes) => part("minutes", minutes),

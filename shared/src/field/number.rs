@@ -30,8 +30,10 @@ pub(super) fn parse(typed: &Value, unit: Option<&Arc<str>>, locale: &Locale) -> 
         },
         _ => {
             let before_unit = text.trim_end_matches(|letter: char| !letter.is_ascii_digit());
-            let other_unit = unit.filter(|_| !readings(before_unit).is_empty());
-            return Err(other_unit.map_or(Reason::NotNumber, |unit| Reason::OtherUnit(unit.clone())));
+            return Err(match unit {
+                Some(unit) if !readings(before_unit).is_empty() => Reason::OtherUnit(unit.clone()),
+                _ => Reason::NotNumber,
+            });
         }
     };
     Value::number(number).ok_or(Reason::NotNumber)

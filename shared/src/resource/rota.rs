@@ -85,7 +85,8 @@ impl Rota {
     /// The people whom it names for this time. `calendar`: that of the building. A holiday counts as its day of the week, unless a shift
     /// is for holidays.
     pub fn people_at(&self, wall: WallTime, calendar: Option<&HolidayCalendar>) -> BTreeSet<&PersonId> {
-        let calendar = calendar.filter(|_| self.shifts.iter().any(|shift| shift.days.contains(&Day::Holiday)));
+        let has_holiday_shift = self.shifts.iter().any(|shift| shift.days.contains(&Day::Holiday));
+        let calendar = if has_holiday_shift { calendar } else { None };
         let today = wall.0.div_euclid(DAY_MS);
         let minute = wall.0.rem_euclid(DAY_MS) / MINUTE_MS;
         let mut people = BTreeSet::new();

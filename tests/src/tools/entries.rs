@@ -1,8 +1,14 @@
-//! How quickly a register with years of entries answers. The closed ones are copies of one that a real gateway has run.
+//! How quickly a register with years of entries answers, and how long cards take meanwhile. The closed entries are copies of one that a real
+//! gateway has run.
 
+use super::company::Company;
+use super::company::cards::with_cards;
+use super::company::setup::{declare_all, wait_mirrored};
 use super::program::this_program;
 use super::report::Report;
 use super::visits::times;
+use crate::entrance::{Entrance, declare_entrances};
+use crate::stats::LatencySummary;
 use crate::{Api, Mesh};
 use serde_json::{Value, json};
 use spalla_engine::state::register::RegisterEntry;
@@ -10,11 +16,15 @@ use spalla_history::{ClosedEntry, EntryRules, History};
 use spalla_shared::id::InstanceId;
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;
+use std::time::Duration;
 
 const GOAL_MS: f64 = 150.0;
 /// Just within the default retention.
 const PERIOD_MS: i64 = 720 * 86_400_000;
 const BATCH_LEN: usize = 1_000;
+/// Different cards, so that none counts as a repeated reading.
+const CARDS: usize = 200;
+const CARDS_TIME: Duration = Duration::from_secs(10);
 
 const PROCESS: &str = "
 kind: register
@@ -43,6 +53,9 @@ pub struct Args {
 
 pub async fn run(args: Args, report: &mut Report) {
     let mut mesh = Mesh::start(&this_program(), &["hq"]).await;
+    let logins = declare_entrances(&mesh, &[0]).await;
+    declare_all(&mesh.nodes[0].api, (0..CARDS).map(Company::card_holder), CARDS).await;
+    wait_mirrored(&mesh.nodes, 1).await;
     let node = &mut mesh.nodes[0];
     node.api.declare(PROCESS).await;
     let model = add(&node.api, 0, 34_000).await;
@@ -69,7 +82,18 @@ pub async fn run(args: Args, report: &mut Report) {
         ("figures of a month", "/registers/load/figures".to_owned()),
     ];
     let medians = times(node, &pages).await;
-    report.print(json!({ "closed": args.closed, "open": args.open, "pages_ms": medians }));
+    let mut entrance = Entrance::connect(&node.api, &logins[0]).await;
+    let mut cards = (0..CARDS).cycle().map(Company::reading);
+    let (mut alone, mut meanwhile) = (Vec::new(), Vec::new());
+    with_cards(&mut entrance, &mut cards, &mut alone, tokio::time::sleep(CARDS_TIME)).await;
+    let requests = async {
+        loop {
+            times(node, &pages).await;
+        }
+    };
+    with_cards(&mut entrance, &mut cards, &mut meanwhile, async { _ = tokio::time::timeout(CARDS_TIME, requests).await }).await;
+    report.print(json!({ "closed": args.closed, "open": args.open, "pages_ms": medians,
+        "card_to_door_alone": LatencySummary::of(alone), "card_to_door_meanwhile": LatencySummary::of(meanwhile) }));
     for (page, _) in pages {
         report.at_most(page, medians[page].as_f64().unwrap_or(f64::NAN), GOAL_MS, "ms");
     }

@@ -70,7 +70,10 @@ pub async fn keep_entries(history: History, mesh: Weak<Mesh>, group: GroupRef, s
             let is_copying = !state.declared_registers().is_empty() && !state.is_witness(site.as_str());
             (Arc::new(EntryRules::of(&state)), is_copying)
         };
-        let peers = mesh.upgrade().filter(|_| is_copying).map(|mesh| mesh.peers()).unwrap_or_default();
+        let peers = match mesh.upgrade() {
+            Some(mesh) if is_copying => mesh.peers(),
+            _ => Default::default(),
+        };
         for peer in peers.iter().cycle().skip(asked % peers.len().max(1)).take(peers.len().min(PEERS_IN_ROUND)) {
             if let Err(error) = copy_from(&history, &mesh, peer.node, &rules, &mut copied).await {
                 tracing::warn!(%error, "cannot copy closed entries from another gateway; it will be retried");
@@ -104,7 +107,8 @@ async fn copy_from(
             let Some(page) = send(mesh, peer, &DayRequest { day, after }).await else { return Ok(()) };
             let Some((id, last)) = page.last() else { break };
             after = (last.closed_at().unwrap_or_default().millis(), id.to_string());
-            let (history, rules) = (history.clone(), rules.clone());
+            let history = history.clone();
+            let rules = rules.clone();
             let stored = tokio::task::spawn_blocking(move || history.import_entries(&rules, page)).await;
             stored.map_err(|error| HistoryError::Stopped(error.to_string()))??;
         }
@@ -152,7 +156,8 @@ pub(super) fn page(connection: &Connection, day: i64, (at, id): &(i64, String)) 
     let select = "SELECT id, body FROM entries WHERE (closed_at, id) > (?1, ?2) AND closed_at < ?3 ORDER BY closed_at, id";
     let mut statement = connection.prepare_cached(select)?;
     let mut rows = statement.query(params![at, id, day.saturating_add(1).saturating_mul(DAY_MS)])?;
-    let (mut entries, mut size) = (Vec::new(), 0);
+    let mut entries = Vec::new();
+    let mut size = 0;
     while size < PAGE_SIZE
         && let Some(row) = rows.next()?
     {

@@ -42,7 +42,8 @@ impl EntryRules {
         if entry.closed_at().is_some_and(|at| at.millis() < self.kept_since(&entry.register)) {
             return personal_data::expire(entry);
         }
-        let (register, opened_at) = (self.registers.get(&entry.register).map(|register| &**register), entry.opened_at);
+        let register = self.registers.get(&entry.register).map(|register| &**register);
+        let opened_at = entry.opened_at;
         for erasure in self.erasures.iter().filter(|erasure| opened_at <= erasure.at) {
             personal_data::erase(register, entry, erasure);
         }
@@ -85,7 +86,8 @@ impl History {
     fn rewrite_entries(&self, rules: &Arc<EntryRules>, numbers: &[i64], have_expired: bool) -> Result<usize, HistoryError> {
         let mut changed = 0;
         for step in numbers.chunks(STEP_LEN) {
-            let (rules, step) = (rules.clone(), step.to_vec());
+            let rules = rules.clone();
+            let step = step.to_vec();
             changed += self.background().run(move |connection| {
                 let connection = &*connection;
                 schema::with_secure_delete(connection, "ON", || rewrite(connection, &rules, &step, have_expired))

@@ -97,7 +97,8 @@ impl Chunk {
     /// `plain`: after inflating.
     pub(crate) fn parse(mut plain: &[u8]) -> Option<Self> {
         let step = i64::try_from(take_number(&mut plain)?).ok()?;
-        let (mut values, mut last) = (Vec::with_capacity(SLOTS), 0_i64);
+        let mut values = Vec::with_capacity(SLOTS);
+        let mut last = 0_i64;
         while !plain.is_empty() && values.len() < SLOTS {
             match take_number(&mut plain)? {
                 0 => {
@@ -156,7 +157,8 @@ fn push_number(bytes: &mut Vec<u8>, mut number: u64) {
 }
 
 fn take_number(bytes: &mut &[u8]) -> Option<u64> {
-    let (mut number, mut shift) = (0, 0);
+    let mut number = 0;
+    let mut shift = 0;
     while shift < 64 {
         let (byte, rest) = bytes.split_first()?;
         *bytes = rest;

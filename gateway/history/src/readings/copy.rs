@@ -57,7 +57,9 @@ impl Readings {
             let mut select = file.prepare_cached("SELECT DISTINCT gateway FROM tail WHERE site = ?1")?;
             let gateways: Vec<i64> = select.query_map([site.as_str()], |row| row.get(0))?.collect::<Result<_, _>>()?;
             let select = "SELECT minute, data FROM tail WHERE site = ?1 AND gateway = ?2 AND minute > ?3 AND minute <= ?4 ORDER BY minute";
-            let (mut select, mut page, mut size) = (file.prepare_cached(select)?, Vec::new(), 0);
+            let mut select = file.prepare_cached(select)?;
+            let mut page = Vec::new();
+            let mut size = 0;
             for gateway in gateways.into_iter().map(|id| NodeId(id as u64)) {
                 let after = newest.iter().find(|(known, _)| *known == gateway).map_or(i64::MIN, |(_, minute)| *minute);
                 let mut rows = select.query(params![site.as_str(), gateway.0 as i64, after, now])?;
@@ -93,7 +95,8 @@ impl Readings {
                  WHERE site = ?1 AND name > ?2 AND day = ?3 AND gateway = ?4 ORDER BY name",
             )?;
             let mut rows = select.query(params![day.site.as_str(), after, day.day, day.gateway.0 as i64])?;
-            let (mut page, mut size) = (ChunkPage::default(), 0);
+            let mut page = ChunkPage::default();
+            let mut size = 0;
             while size < PAGE_SIZE
                 && let Some(row) = rows.next()?
             {

@@ -96,7 +96,8 @@ impl Course {
     /// Each minute of the period with its value. A damaged chunk is a gap.
     pub fn minutes(&self) -> impl Iterator<Item = (i64, Option<i64>)> {
         self.days().flat_map(|day| {
-            let (chunk, first) = (self.chunk_of(day), day * MINUTES_PER_DAY);
+            let chunk = self.chunk_of(day);
+            let first = day * MINUTES_PER_DAY;
             let minutes = first.max(self.period.start)..(first + MINUTES_PER_DAY).min(self.period.end);
             minutes.map(move |minute| (minute, chunk.minutes()[(minute - first) as usize]))
         })

@@ -60,7 +60,8 @@ struct Building<'a> {
 
 impl<'a> Building<'a> {
     fn new(app: &'a App, site: Option<&SiteId>) -> Self {
-        let (mesh, site) = (app.group.state().read(), site.unwrap_or(&app.config.site).clone());
+        let mesh = app.group.state().read();
+        let site = site.unwrap_or(&app.config.site).clone();
         Self { app, zone: local_time::of_site(&mesh, &site).rules, country: only_country(&mesh), site }
     }
 

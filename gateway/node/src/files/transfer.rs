@@ -113,12 +113,14 @@ impl Service for FileService {
                 part.map(Bytes::from).map_err(|error| RpcError::Rejected(error.to_string()))
             }
             COPY => {
-                let (id, mesh) = (rpc::decode_request(&body)?, self.mesh.upgrade().ok_or(RpcError::Unreachable)?);
+                let id = rpc::decode_request(&body)?;
+                let mesh = self.mesh.upgrade().ok_or(RpcError::Unreachable)?;
                 let copied = fetch_from(&mesh, peer, &self.folder, id).await;
                 copied.map(|_| Bytes::new()).ok_or_else(|| RpcError::Failed(format!("cannot copy the file {id}")))
             }
             SITES => {
-                let (id, mesh) = (rpc::decode_request(&body)?, self.mesh.upgrade().ok_or(RpcError::Unreachable)?);
+                let id = rpc::decode_request(&body)?;
+                let mesh = self.mesh.upgrade().ok_or(RpcError::Unreachable)?;
                 Ok(rpc::encode(&sites_of(&mesh, &id)))
             }
             other => Err(RpcError::Rejected(format!("no method `{other}`"))),

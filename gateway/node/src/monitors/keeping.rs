@@ -11,6 +11,7 @@ use spalla_history::readings::{MINUTES_PER_DAY, SealedDay, StoredChunk, TailRow,
 use spalla_shared::id::{NodeId, SiteId};
 use spalla_shared::resource::monitor::Series;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 const MINUTE_MS: i64 = 60_000;
@@ -24,7 +25,8 @@ const FETCHES_MAX: usize = 100;
 impl Monitors {
     /// Keeps the last current value of each minute. Runs until dropped.
     pub async fn record_readings(self) {
-        let (mut minute, mut values) = (self.minute(), BTreeMap::new());
+        let mut minute = self.minute();
+        let mut values = BTreeMap::new();
         loop {
             tokio::time::sleep(SAMPLE_INTERVAL).await;
             let now = self.minute();
@@ -80,11 +82,15 @@ impl Monitors {
 
     async fn write_minute(&self, minute: i64, values: BTreeMap<Series, i64>) {
         if values.is_empty() {
+            self.is_keeping_failing.store(false, Ordering::Relaxed);
             return;
         }
         let values = values.into_iter().map(|(series, value)| (series.to_string(), value)).collect();
-        let (site, row) = (self.site.clone(), TailRow { gateway: self.node, minute, values });
-        if let Err(error) = self.with_readings(move |readings| readings.append(&site, &[row])).await {
+        let site = self.site.clone();
+        let row = TailRow { gateway: self.node, minute, values };
+        let written = self.with_readings(move |readings| readings.append(&site, &[row])).await;
+        self.is_keeping_failing.store(written.is_err(), Ordering::Relaxed);
+        if let Err(error) = written {
             tracing::warn!(%error, "cannot keep the readings of this minute, which will be a gap; check the disk");
         }
     }
@@ -112,7 +118,8 @@ impl Monitors {
     }
 
     async fn seal_and_prune(&self, sites: &BTreeSet<SiteId>, pruned_on: &mut Option<i64>) -> Result<()> {
-        let (node, today) = (self.node, self.minute().div_euclid(MINUTES_PER_DAY));
+        let node = self.node;
+        let today = self.minute().div_euclid(MINUTES_PER_DAY);
         for site in sites {
             let kept_days = self.kept_days(site).into_iter().map(|(series, days)| (series.to_string(), days)).collect();
             let site = site.clone();
@@ -130,7 +137,8 @@ impl Monitors {
 
     async fn copy_from(&self, node: NodeId, site: &SiteId, with_days: bool) -> Result<()> {
         for _ in 0..FETCHES_MAX {
-            let (own, now) = (site.clone(), self.minute());
+            let own = site.clone();
+            let now = self.minute();
             let newest = self.with_readings(move |readings| readings.newest_minutes(&own, now)).await?;
             let rows = self.call(node, &GetTail { site: site.clone(), newest, now }, COPY_TIMEOUT).await?;
             if rows.is_empty() {

@@ -24,6 +24,7 @@ use spalla_shared::id::{GroupId, NodeId, SiteId};
 use spalla_shared::resource::monitor::Series;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -44,6 +45,8 @@ pub struct Monitors {
     pub mesh: Weak<Mesh>,
     pub telemetry: Arc<Telemetry>,
     pub readings: Readings,
+    /// Whether the last attempt to write readings has failed.
+    pub is_keeping_failing: Arc<AtomicBool>,
 }
 
 impl Monitors {
@@ -56,7 +59,8 @@ impl Monitors {
             }
             let live = self.live(&site).await;
             let reports: Vec<_> = {
-                let (state, now) = (group.state().read(), group.now());
+                let state = group.state().read();
+                let now = group.now();
                 state.all_monitors().filter_map(|monitor| state.monitor_report(monitor, &live, now)).take(REPORTS_MAX).collect()
             };
             if !reports.is_empty()

@@ -283,6 +283,7 @@ async fn serve(
         mesh: Arc::downgrade(&mesh),
         telemetry: telemetry.clone(),
         readings: spalla_history::readings::Readings::in_folder(&config.data),
+        is_keeping_failing: Arc::default(),
     };
     mesh.register(monitors::PREFIX, Arc::new(MonitorService(monitors.clone())));
     tasks.spawn("recording of readings", monitors.clone().record_readings());

@@ -215,6 +215,7 @@ mod tests {
             assert_eq!(reports.len(), count, "{:?}", reports.iter().map(|(name, _)| name).collect::<Vec<_>>());
             let describe = |(name, report): &(String, Report)| {
                 assert!(report.runs >= 5, "{name}: {} runs", report.runs);
+                assert!(report.blocked_at.is_empty(), "{name} is not tested after {:?}", report.blocked_at);
                 let failures = report.failures.iter();
                 failures.map(|failure| format!("{name} {}: {:?}", failure.fault, failure.violations)).collect::<Vec<_>>()
             };

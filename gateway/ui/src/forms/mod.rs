@@ -36,7 +36,8 @@ pub fn controls(fields: &[Field], typed: &Typed) -> Vec<Control> {
 
 /// Stored values as a browser would send them. `zone`: the time zone of the building.
 pub fn stored(fields: &[Field], values: &Value, zone: &str) -> Typed {
-    let (nothing, mut typed) = (Typed::new(), Typed::new());
+    let nothing = Typed::new();
+    let mut typed = Typed::new();
     for control in Place::root(&nothing, zone).controls(&Question::of_fields(fields), values) {
         control.add_texts(&mut typed);
     }

@@ -48,8 +48,10 @@ impl<'a> Place<'a> {
     }
 
     fn property(&self, question: &Question) -> Self {
-        let (key, row) = (&question.key, self.row.map_or_else(String::new, |number| format!(".{number}")));
-        let (name, pointer) = (format!("{}.{key}{row}", self.name), format!("{}/{key}", self.pointer));
+        let key = &question.key;
+        let row = self.row.map_or_else(String::new, |number| format!(".{number}"));
+        let name = format!("{}.{key}{row}", self.name);
+        let pointer = format!("{}/{key}", self.pointer);
         Self { name, pointer, row: None, is_always_required: self.is_always_required && question.is_required, ..*self }
     }
 
@@ -109,7 +111,8 @@ impl<'a> Place<'a> {
 
     fn choices(&self, question: &Question, text: &str, default: &Value) -> Vec<Choice> {
         let choice = |(number, (value, label)): (usize, &(Value, String))| {
-            let (name, own) = (format!("{}.{number}", self.name), text_of(value));
+            let name = format!("{}.{number}", self.name);
+            let own = text_of(value);
             let is_default = default.as_array().is_some_and(|chosen| chosen.contains(value));
             let is_chosen = if question.shape == Shape::Choices { is_default || self.typed.contains_key(&name) } else { own == text };
             Choice { name, value: own, label: Some(label.clone()), detail: None, is_chosen }

@@ -123,7 +123,8 @@ fn question(key: &str, schema: &Value, is_required: bool) -> Question {
 
 /// The parts of a question that the type of its value decides.
 fn of_type(schema: &Value) -> Question {
-    let (converted, choices) = (FlowValue::from(schema), choices(schema));
+    let converted = FlowValue::from(schema);
+    let choices = choices(schema);
     let shaped = |shape: Shape, parts: Vec<Question>| Question { shape, parts, ..Question::default() };
     match (FieldType::of_schema(&converted), json_type(&converted)) {
         (kind, _) if !choices.is_empty() && kind != Some(FieldType::YesNo) => {

@@ -44,7 +44,8 @@ async fn retry(client: Client, Path(id): Path<String>, Form(typed): Form<Typed>)
 
 async fn show(action: &str, client: Client, Path(id): Path<String>) -> Result<Response, PageError> {
     let opened = Opened::read(&client, &id).await?;
-    let (fields, entry) = (correctable(action, &opened), &opened.details.entry);
+    let fields = correctable(action, &opened);
+    let entry = &opened.details.entry;
     let mut typed = forms::stored(&fields, &json!(entry.values), &entry.time_zone);
     typed.insert("before".into(), json!(typed_values(&fields, &typed)).to_string());
     page(&client, action, &opened, &typed, Refused::default()).await

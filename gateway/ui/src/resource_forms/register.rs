@@ -61,7 +61,8 @@ pub fn sections(title: Field, roles: &[Choice], stages: Vec<Choice>) -> Vec<(&'s
 }
 
 pub fn unfold(form: &mut Value) {
-    let (key, asked) = (form["key"].clone(), form["form"].as_array().cloned().unwrap_or_default());
+    let key = form["key"].clone();
+    let asked = form["form"].as_array().cloned().unwrap_or_default();
     for row in form["fields"].as_array_mut().into_iter().flatten() {
         row["details"] = json!(details(row));
         row["is_key"] = json!(row["name"] == key);
@@ -114,7 +115,8 @@ pub fn mistake(form: &Value) -> Option<&'static str> {
 }
 
 fn fold_row(row: &mut Value) {
-    let (typed, is_changed) = (row["details"].clone(), row["details"].as_str().unwrap_or_default() != details(row));
+    let typed = row["details"].clone();
+    let is_changed = row["details"].as_str().unwrap_or_default() != details(row);
     for (kind, key) in DETAILS {
         let pointer = format!("/{key}");
         if row["type"] != kind {

@@ -126,18 +126,18 @@ mod tests {
         let mut state = test_state();
         state.semantics = spalla_shared::semantics::VERSION;
         let mut context = ApplyContext::new(&mut state, 1, Timestamp(0));
-        keep(&mut context, &Value::array(vec![photo("seal"), photo("signature")]), "lorry-2", None);
-        keep(&mut context, &photo("seal"), "lorry-1", None);
+        keep(&mut context, &Value::array(vec![photo("seal"), photo("signature")]), "entry-2", None);
+        keep(&mut context, &photo("seal"), "entry-1", None);
         let stored: Attachments = envelope::decode(&envelope::encode(&context.state.attachments)).unwrap();
         assert_eq!(stored, context.state.attachments);
 
-        release(&mut context, "lorry-2", Timestamp(10));
+        release(&mut context, "entry-2", Timestamp(10));
         sweep(&mut context);
         assert_eq!(kept(&context), ["seal", "signature"]);
         context.now = Timestamp(10);
         sweep(&mut context);
         assert_eq!(kept(&context), ["seal"]);
-        release(&mut context, "lorry-1", Timestamp(10));
+        release(&mut context, "entry-1", Timestamp(10));
         assert_eq!(context.state.attachments, Attachments::default());
     }
 
@@ -161,8 +161,8 @@ mod tests {
         state.semantics = spalla_shared::semantics::VERSION;
         state.people.insert("erna".into(), Person { id: "erna".into(), ..Person::default() });
         let mut context = ApplyContext::new(&mut state, 1, Timestamp(0));
-        keep(&mut context, &photo("seal"), "lorry-1", None);
-        keep(&mut context, &Value::object([("by", Value::from("user:erna")), ("signed", photo("signature"))]), "lorry-1", None);
+        keep(&mut context, &photo("seal"), "entry-1", None);
+        keep(&mut context, &Value::object([("by", Value::from("user:erna")), ("signed", photo("signature"))]), "entry-1", None);
         let mut erasure = Erasure::empty("erased-1", "salt", Timestamp(1));
         erasure.add_id("erna");
         crate::erasure::erase(&mut context, &erasure, &spalla_shared::id::Actor::system());

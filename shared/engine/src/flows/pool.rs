@@ -10,6 +10,7 @@ mod availability;
 #[cfg(test)]
 mod booking_tests;
 mod calendar;
+mod moves;
 mod queue;
 mod review;
 #[cfg(test)]
@@ -18,6 +19,7 @@ mod tests;
 pub use availability::{Reason, Refusal, Wanted, check_period, opening, time_zone};
 pub(crate) use availability::{check_size, own_pool};
 pub(crate) use calendar::Calendar;
+pub(crate) use moves::move_bookings;
 
 use crate::core::context::ApplyContext;
 use crate::core::relay;

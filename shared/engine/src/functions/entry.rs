@@ -29,7 +29,8 @@ pub fn wait(context: &mut ApplyContext, _: Owner, caller: &Caller, with: Argumen
 }
 
 pub fn save(context: &mut ApplyContext, _: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
-    let (values, by) = (with.value("values"), Actor::flow(&caller.instance));
+    let values = with.value("values");
+    let by = Actor::flow(&caller.instance);
     let id = match with.text_or_none("register")? {
         Some(register) => {
             let site = context.state.building_of_instance(&caller.instance);

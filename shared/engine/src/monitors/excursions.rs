@@ -122,7 +122,8 @@ fn is_dealing(state: &State, instance: &Instance) -> bool {
 fn ask_team(context: &mut ApplyContext, monitor: &Monitor, known: &MonitorState, cause: Cause) -> WorkItemId {
     let team = format!("duty:{}", monitor.team.as_deref().unwrap_or("operator"));
     let to = fallback_recipient::recipient(context.state, team.into(), Some(&monitor.site()), FOR_ALARMS);
-    let (title, readings) = (monitor.shown_title(), describe_readings(context.state, monitor, known, cause));
+    let title = monitor.shown_title();
+    let readings = describe_readings(context.state, monitor, known, cause);
     let text = match cause {
         Cause::Condition => format!("Check {title}: {readings}"),
         Cause::Silence => format!("Check {title} by hand. No reading from: {readings}"),

@@ -5,8 +5,10 @@ use super::{clock, values};
 use crate::Rejection;
 use crate::core::attachments;
 use crate::core::context::ApplyContext;
+use crate::flows::pool;
 use crate::record::{InstanceStatus, RecordBody};
 use crate::state::State;
+use crate::state::pool::Period;
 use crate::state::register::{ChangedValue, EntryChange, RegisterEntry};
 use crate::state::retention::DAY_MS;
 use spalla_shared::audit::AuditAction;
@@ -100,12 +102,21 @@ pub(crate) fn save(context: &mut ApplyContext, id: &InstanceId, given: &Value, b
 
 /// Stores all values or none. The caller records the change.
 pub(super) fn store(context: &mut ApplyContext, id: &InstanceId, given: &Value) -> Result<Vec<ChangedValue>, Rejection> {
-    let known = context.state.entries.by_id.get(id).ok_or_else(|| Rejection::new("not-found", format!("there is no open entry {id}")))?;
+    let missing = || Rejection::new("not-found", format!("there is no open entry {id}"));
+    let known = context.state.entries.by_id.get(id).cloned().ok_or_else(missing)?;
     let register = register_named(context.state, &known.register)?;
-    let mut entry = RegisterEntry::clone(known);
+    let mut entry = RegisterEntry::clone(&known);
     let changed = values::set(context.state, &register, &mut entry, given).map_err(|reason| Rejection::new("invalid", reason))?;
     if changed.is_empty() {
         return Ok(changed);
+    }
+    // A booking follows the field that has its period.
+    for change in &changed {
+        if let (Some(from), Some(to)) = (Period::from_value(&change.from), Period::from_value(&change.to)) {
+            pool::move_bookings(context, id, from, to).map_err(|problem| {
+                Rejection::new("conflict", format!("`{}`: {}", change.field, problem.detail.as_deref().unwrap_or(&problem.title)))
+            })?;
+        }
     }
     if let Some(instance) = context.state.instances.get(id).filter(|instance| instance.business_key.as_ref() == Some(&known.label))
         && known.label != entry.label

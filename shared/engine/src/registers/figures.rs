@@ -53,7 +53,7 @@ impl Tally {
         for (index, stay) in entry.stays.iter().enumerate() {
             // An entry that is given up has not finished its last stage.
             let is_finished = is_completed || index + 1 < entry.stays.len();
-            let stay_ms = stay.left_at.filter(|_| is_finished).map(|left_at| left_at.since(stay.entered_at));
+            let stay_ms = if is_finished { stay.left_at.map(|left_at| left_at.since(stay.entered_at)) } else { None };
             let (total_ms, is_late) = stages.entry(&stay.stage).or_insert((Some(0), false));
             *total_ms = total_ms.zip(stay_ms).map(|(total, stay)| total + stay);
             *is_late |= stay.is_late(now);

@@ -53,6 +53,10 @@ impl State {
         plans.max_by_key(|plan| self.current_flows.contains(&plan.key))
     }
 
+    pub(crate) fn current_flow_of_register(&self, register: &str) -> Option<&Arc<Plan>> {
+        self.flow_of_register(register).filter(|plan| self.current_flows.contains(&plan.key))
+    }
+
     /// Why the flow of an entry has stopped.
     pub fn problem_of_entry(&self, id: &InstanceId) -> Option<&Problem> {
         Some(&self.instances.get(id)?.incident.as_ref()?.problem)
@@ -67,14 +71,13 @@ impl State {
         person.is_some_and(|person| roles.iter().any(|role| permission::holds(self, person, role, site)))
     }
 
-    /// Of the entries that run another version of the flow: how many there are, and how many of them will come to a step that `new` adds.
+    /// Of the entries of its register that run another flow or version: how many there are, and how many of them will come to a step that `new` adds.
     pub fn entries_before_new_steps(&self, new: &Plan) -> (usize, usize) {
-        let (mut running, mut before) = (0, 0);
-        for instance in self.entries.by_id.keys().filter_map(|id| self.instances.get(id)) {
-            let Some(old) = self.plans.get(&instance.flow).filter(|old| old.key != new.key && old.key.full_name() == new.key.full_name())
-            else {
-                continue;
-            };
+        let mut running = 0;
+        let mut before = 0;
+        let entries = new.process.iter().flat_map(|process| self.entries_of(&process.register));
+        for instance in entries.filter_map(|(id, _)| self.instances.get(id)) {
+            let Some(old) = self.plans.get(&instance.flow).filter(|old| old.key != new.key) else { continue };
             running += 1;
             let mut frames = instance.tokens.values().flat_map(|token| &token.frames);
             let position =

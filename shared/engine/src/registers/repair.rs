@@ -97,7 +97,8 @@ pub(super) fn handle(
         EntryAction::GoOn => {
             let refuse = |obstacle: Obstacle| Rejection::new("conflict", format!("this step cannot be skipped: {}", obstacle.texts().1));
             let wait = skippable(state, id).map_err(refuse)?;
-            let (token, is_arrival) = (wait.number, wait.awaited_function() == Some(ARRIVAL));
+            let token = wait.number;
+            let is_arrival = wait.awaited_function() == Some(ARRIVAL);
             let input = wait.token.top_task().map(|frame| frame.raw_input.clone()).unwrap_or_default();
             entries::record_change(interpreter.context, id, change);
             trace::record_operator_action(interpreter.context, id, "skip", by);
@@ -155,8 +156,8 @@ fn ask_again(interpreter: &mut Interpreter, register: &Register, id: &InstanceId
         let position = outdated.iter().map(|task| position_of(plan, task).unwrap_or(0)).min().unwrap_or(0);
         return go_back(interpreter, id, position);
     }
-    let shows_old_value = |wait: &&Waiting| match wait.task.function_call().filter(|_| wait.awaited_function().is_some()) {
-        Some((function @ ("human.approval" | "human.task"), with)) => {
+    let shows_old_value = |wait: &&Waiting| match wait.task.function_call() {
+        Some((function @ ("human.approval" | "human.task"), with)) if wait.awaited_function().is_some() => {
             let covered = stages::covered_fields(register, entry, function, with).unwrap_or_default();
             covered.iter().map(|field| &**field).chain(stages::named_fields(with, "show")).any(is_changed)
         }

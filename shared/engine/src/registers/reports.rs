@@ -38,8 +38,10 @@ pub(super) fn audit(
 /// For pages, and for the flows of the building.
 pub(super) fn announce(context: &mut ApplyContext, id: &InstanceId, step: &str) {
     context.changed(Topic::Entries);
-    let is_wanted = context.state.interests.may_match_type(OwnEvent::EntryChanged.as_str());
-    let Some(entry) = context.state.entries.by_id.get(id).filter(|_| is_wanted) else { return };
+    if !context.state.interests.may_match_type(OwnEvent::EntryChanged.as_str()) {
+        return;
+    }
+    let Some(entry) = context.state.entries.by_id.get(id) else { return };
     let stage = entry.current_stay().map_or(Value::Null, |stay| Value::String(stay.stage.clone()));
     let source = format!("/registers/{}", entry.register);
     let data = Value::object([

@@ -45,7 +45,8 @@ pub(super) fn set(state: &State, register: &Register, entry: &mut RegisterEntry,
     }
     describe(register, entry, &locale);
     let change = |field: &Field| {
-        let (from, to) = (before.get(&field.name).cloned().unwrap_or_default(), entry.value(&field.name).clone());
+        let from = before.get(&field.name).cloned().unwrap_or_default();
+        let to = entry.value(&field.name).clone();
         (from != to).then(|| ChangedValue { field: field.name.clone(), from, to })
     };
     Ok(register.fields.iter().filter_map(change).collect())

@@ -104,7 +104,7 @@ impl Timing {
 
     /// The time of the next thing that happens.
     pub fn next_at(&self) -> Option<Timestamp> {
-        let due = self.due.filter(|_| !self.is_overdue);
+        let due = if self.is_overdue { None } else { self.due };
         let call = self.calls.first().map(|(at, _)| *at);
         [due, self.escalate_at, call, self.end_of_rounds()].into_iter().flatten().min()
     }

@@ -46,7 +46,8 @@ impl Compiler {
 
     fn observer(&mut self, task: &Task) -> Option<Observer> {
         let with = task.definition.get("with")?;
-        let (device, when) = (with.get("device")?.as_str()?, with.get("when")?.as_str()?);
+        let device = with.get("device")?.as_str()?;
+        let when = with.get("when")?.as_str()?;
         let pointer = join(&task.reference, "with");
         let mut signals = vec![json!({ "with": { "type": format!("{DEVICE_EVENTS}{when}"), "subject": device } })];
         let mut reading = None;

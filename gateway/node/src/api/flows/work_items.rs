@@ -146,7 +146,8 @@ pub(crate) fn row(mesh: &State, group: &GroupId, site: Option<SiteId>, item: Wor
         };
         WorkItemField { field: field.clone(), value: value.into(), text }
     };
-    let checks = item.checks().into_iter().filter(|_| mesh.takes_answered_checks() || !item.form.checks.is_empty());
+    let has_checks = mesh.takes_answered_checks() || !item.form.checks.is_empty();
+    let checks = if has_checks { item.checks() } else { Vec::new() };
     WorkItemRow {
         time_zone: zone.name.to_string(),
         id: item.id.clone(),
@@ -175,7 +176,7 @@ pub(crate) fn row(mesh: &State, group: &GroupId, site: Option<SiteId>, item: Wor
         round: item.rounds().map(|rounds| rounds.done.saturating_add(1)),
         show: item.form.show.iter().map(field).collect(),
         ask: item.form.ask.iter().map(field).collect(),
-        checks: checks.map(|check| WorkItemCheck { text: check.text.to_string(), needs_photo: check.needs_photo }).collect(),
+        checks: checks.iter().map(|check| WorkItemCheck { text: check.text.to_string(), needs_photo: check.needs_photo }).collect(),
     }
 }
 

@@ -72,7 +72,7 @@ async fn store(app: &App, caller: &str, query: &AttachmentQuery, content: Bytes)
     if !app.group.state().read().rules().keeps_attachments() {
         return Err(ApiError::new(ErrorCode::Conflict, "files cannot be kept while some gateways run an older release; upgrade them"));
     }
-    let size = u32::try_from(content.len()).ok().filter(|_| (1..=FILE_LEN_MAX).contains(&content.len()));
+    let size = u32::try_from(content.len()).ok().filter(|size| (1..=FILE_LEN_MAX).contains(&(*size as usize)));
     let size =
         size.ok_or_else(|| ApiError::invalid(format!("the file is empty, or has more than {FILE_LEN_MAX} bytes; choose another")))?;
     if disk_space(&app.config.data).is_some_and(|disk| disk.free < FREE_MIN) {

@@ -88,7 +88,9 @@ impl<'a> Target<'a> {
     }
 
     pub async fn add_master_data(&self, rows: Vec<Value>, may_change: bool, key: String) -> Result<InstanceId, ApiError> {
-        let (register, site, by) = (self.seen.register.name.clone(), self.site.clone(), self.principal.actor.clone());
+        let register = self.seen.register.name.clone();
+        let site = self.site.clone();
+        let by = self.principal.actor.clone();
         self.propose(Command::Register(Box::new(RegisterCommand::Add { register, site, rows, may_change, key: key.into(), by }))).await
     }
 

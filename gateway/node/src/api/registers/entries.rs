@@ -31,7 +31,10 @@ async fn list(app: App, principal: Principal, ListEntries { name, query }: ListE
     let (mut found, total) = selection.page(&app, before.map(|key| (key.at, InstanceId::new(key.id))), limit + 1).await?;
     let has_more = found.len() > limit;
     found.truncate(limit);
-    let next = found.last().filter(|_| has_more).map(|last| TimeKey { at: last.entry.listed_at(), id: last.id.to_string() }.to_string());
+    let next = match found.last() {
+        Some(last) if has_more => Some(TimeKey { at: last.entry.listed_at(), id: last.id.to_string() }.to_string()),
+        _ => None,
+    };
     let rows = Rows::new(&app, &seen.register);
     let totals = [
         ("open", selection.open.len()),
@@ -130,7 +133,8 @@ impl Located {
 async fn show(app: App, principal: Principal, ShowEntry { id }: ShowEntry) -> Result<Read<EntryDetails>, ApiError> {
     let located = locate(&app, &principal, &id).await?;
     let Located { seen, found, site, group } = &located;
-    let (rows, entry) = (Rows::new(&app, &seen.register), &found.entry);
+    let rows = Rows::new(&app, &seen.register);
+    let entry = &found.entry;
     let mut details = EntryDetails {
         entry: rows.row(found),
         opened_by: rows.name(&entry.opened_by),
@@ -140,11 +144,15 @@ async fn show(app: App, principal: Principal, ShowEntry { id }: ShowEntry) -> Re
         earlier_stages: Vec::new(),
         cannot_go_on: None,
     };
-    if let Some(group) = group.as_ref().filter(|_| seen.has(&app, &principal, located.right(), site)) {
+    if let Some(group) = group
+        && seen.has(&app, &principal, located.right(), site)
+    {
         let state = group.state().read();
         let has_flow = entry.run.is_some();
         details.earlier_stages = repair::earlier_stages(&state, &found.id).iter().map(|(title, _)| title.to_string()).collect();
-        details.cannot_go_on = repair::obstacle(&state, &found.id).filter(|_| has_flow).map(|obstacle| obstacle.code().to_owned());
+        if has_flow {
+            details.cannot_go_on = repair::obstacle(&state, &found.id).map(|obstacle| obstacle.code().to_owned());
+        }
         let actions = [
             ("correct", true),
             ("retry", found.stopped.is_some()),

@@ -34,7 +34,9 @@ async fn export(app: App, principal: Principal, ExportEntries { name, query }: E
         return Err(ApiError::invalid(format!("{total} entries match, and a file has at most {ROWS_MAX}; choose a shorter period")));
     }
     let missing = selection::sites_missing(&app, &selection.filter);
-    if let Some(site) = missing.first().filter(|_| query.state.as_deref() != Some("closed")) {
+    if let Some(site) = missing.first()
+        && query.state.as_deref() != Some("closed")
+    {
         return Err(ApiError::invalid(format!(
             "this gateway lacks the open entries of `{site}`; choose a building, or only closed entries"
         )));
@@ -81,7 +83,8 @@ pub(super) fn heading(field: &Field) -> String {
 }
 
 fn cells(seen: &Seen, rows: &Rows, stages: &[String], found: &Found) -> Vec<String> {
-    let (entry, row) = (&found.entry, rows.row(found));
+    let entry = &found.entry;
+    let row = rows.row(found);
     let time = |at: Timestamp| rows.text(&Field::new("at", FieldType::Time), &Value::from(at.to_rfc3339()), entry.site.as_ref());
     let minutes = |millis: u64| format!("{:.1}", millis as f64 / 60_000.0);
     let cell = |field: &Field| match (field.kind, entry.value(&field.name)) {

@@ -34,7 +34,8 @@ async fn import(app: App, principal: Principal, ImportEntries { name, query, bod
     let target = Target::new(&app, &principal, &seen, query.site.as_deref()).await?;
     let fields: Vec<Field> = seen.register.form_fields().into_iter().filter(|field| !field.kind.is_attachment()).collect();
     let rows_max = if seen.plan.is_some() { ROWS_WITH_FLOW_MAX } else { ROWS_MAX };
-    let (of_reader, options) = (fields.clone(), query.clone());
+    let of_reader = fields.clone();
+    let options = query.clone();
     let sheet = tokio::task::spawn_blocking(move || read(body.0, &of_reader, &options, rows_max)).await;
     let sheet = sheet.map_err(|error| ApiError::internal(error.to_string()))??;
 
@@ -91,9 +92,11 @@ fn check_rows(
     query: &EntryImportQuery,
     report: &mut EntryImport,
 ) -> Vec<Value> {
-    let (state, register) = (target.group.state().read(), &target.seen.register);
+    let state = target.group.state().read();
+    let register = &target.seen.register;
     let by_key = state.entries_by_key(register, Some(&target.site));
-    let (mut keys, mut rows) = (BTreeSet::new(), Vec::new());
+    let mut keys = BTreeSet::new();
+    let mut rows = Vec::new();
     for row in sheet.rows.iter().filter(|row| !row.is_marked || query.read_marked == Some(true)) {
         if report.problems.len() >= PROBLEMS_MAX {
             break;

@@ -47,7 +47,8 @@ pub fn running_entries(app: &App, plans: &[Plan]) -> Vec<String> {
 
 fn row(app: &App, principal: &Principal, seen: &Seen) -> Result<RegisterRow, ApiError> {
     let open = selection::open(app, &selection::filter(app, seen, None, (None, None), None)?);
-    let (register, now) = (&seen.register, selection::now(app));
+    let register = &seen.register;
+    let now = selection::now(app);
     Ok(RegisterRow {
         name: register.name.to_string(),
         title: register.label().to_owned(),

@@ -96,7 +96,8 @@ pub fn filter(
 
 /// In all groups of which this gateway has a replica.
 pub fn open(app: &App, filter: &EntryFilter) -> Vec<Found> {
-    let (now, mut found) = (now(app), Vec::new());
+    let now = now(app);
+    let mut found = Vec::new();
     for group in app.local_groups() {
         let state = group.state().read();
         found

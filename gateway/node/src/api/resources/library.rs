@@ -30,16 +30,17 @@ async fn list(app: App, ListLibrary { query }: ListLibrary) -> Result<Page<Libra
     let unknown = |kind: &str| ApiError::invalid(format!("the library has no kind `{kind}`; use flow, profile or connector"));
     let kind = query.kind.map(|kind| Kind::parse(&kind).ok_or_else(|| unknown(&kind))).transpose()?;
     let mut items: Vec<&Item> = library::items().iter().filter(|item| kind.is_none_or(|kind| item.kind == kind)).collect();
-    {
+    if query.newer {
         let state = app.group.state().read();
-        items.retain(|item| if query.newer { item.deployed(&state).is_some() } else { item.is_offered(&state) });
+        items.retain(|item| item.deployed(&state).is_some());
     }
     let items = parsed(items).await?;
     // In the order of the library. Keys are compared as texts.
     let key = |item: &Item| format!("{:04}", library::items().iter().take_while(|other| !std::ptr::eq(*other, item)).count());
     let rows = {
         let state = app.group.state().read();
-        items.into_iter().filter(|item| !query.newer || item.is_newer(&state)).map(|item| (key(item), describe(&state, item))).collect()
+        let is_listed = |item: &&Item| if query.newer { item.is_newer(&state) } else { item.is_offered(&state) };
+        items.into_iter().filter(is_listed).map(|item| (key(item), describe(&state, item))).collect()
     };
     pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
 }

@@ -111,7 +111,7 @@ pub(super) fn check_flows_of_register(after: &AfterDeploy, register: &Register) 
 fn check_register(after: &AfterDeploy, plan: &Plan) -> Result<(), String> {
     let Some(process) = &plan.process else { return Ok(()) };
     check_declared::<Register>(after, "spalla/register", &process.register)?;
-    let rival = after.state.flow_of_register(&process.register).filter(|other| after.state.current_flows.contains(&other.key));
+    let rival = after.state.current_flow_of_register(&process.register);
     if let Some(other) = rival.filter(|other| other.key.full_name() != plan.key.full_name()) {
         return Err(format!("{} runs for the entries of `{}`; disable it first, or use another register", other.key, process.register));
     }

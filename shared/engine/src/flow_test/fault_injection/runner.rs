@@ -332,6 +332,10 @@ impl<'a> Runner<'a> {
     /// Sends the next event for which a task listens: one of the workload, otherwise a generated one. Returns whether an event was
     /// accepted.
     fn send_event(&mut self) -> bool {
+        if self.run.events_sent < self.workload.events.len() && self.is_device_awaited() {
+            self.send_next();
+            return true;
+        }
         if self.state().listeners.is_empty() {
             return false;
         }
@@ -353,6 +357,12 @@ impl<'a> Runner<'a> {
             }
         }
         false
+    }
+
+    /// Whether an entry waits for an arrival or a measurement, which needs no listener.
+    fn is_device_awaited(&self) -> bool {
+        let mut tokens = self.state().instances.values().flat_map(|instance| instance.tokens.values());
+        tokens.any(|token| matches!(&token.wait, Wait::External(what) if &**what == "event"))
     }
 
     fn send_next(&mut self) -> bool {
@@ -419,9 +429,9 @@ impl<'a> Runner<'a> {
                 match &token.wait {
                     Wait::Events => blocked.push((task, true)),
                     Wait::Incident { .. } | Wait::Join | Wait::Child(_) => {}
-                    Wait::External(what) if matches!(&**what, "work-item" | "visit") => blocked.push((task, true)),
-                    // A pool without a free unit.
-                    Wait::External(what) if **what == *"pool" => blocked.push((task, true)),
+                    Wait::External(what) if matches!(&**what, "work-item" | "visit" | "pool" | "event") => blocked.push((task, true)),
+                    // `entry.wait-until` with an empty field.
+                    Wait::External(what) if &**what == "timer" => blocked.push((task, true)),
                     Wait::External(_) | Wait::Ready(_) | Wait::Timer { .. } => blocked.push((task, false)),
                 }
             }

@@ -10,7 +10,8 @@ use std::sync::Arc;
 /// `instance`: the one that the step selects.
 pub fn command(world: &World, step: &Value, instance: Option<InstanceId>, number: u64) -> Result<Command, String> {
     let text = |key: &str| step.get(key).and_then(Value::as_str).map(Arc::<str>::from);
-    let (values, by) = (step.get("values").cloned().unwrap_or_else(Value::empty_object), Actor::from("user:owner"));
+    let values = step.get("values").cloned().unwrap_or_else(Value::empty_object);
+    let by = Actor::from("user:owner");
     let action = match text("action").as_deref() {
         Some("add") => {
             let register = text("register").ok_or("`add` needs `register`")?;

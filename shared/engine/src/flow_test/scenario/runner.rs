@@ -107,12 +107,14 @@ impl ScenarioRun {
             }
             Action::Person(person) => self.person(person),
             Action::Visit(step) => {
-                let (step, number) = (template::fill(step, &self.expression_input())?, self.next_number());
+                let step = template::fill(step, &self.expression_input())?;
+                let number = self.next_number();
                 let command = visits::command(&self.world, &step, number)?;
                 check_reply(self.world.apply(command).reply, step.get("rejected").and_then(Value::as_str))
             }
             Action::Entry(step) => {
-                let (step, number) = (template::fill(step, &self.expression_input())?, self.next_number());
+                let step = template::fill(step, &self.expression_input())?;
+                let number = self.next_number();
                 let instance = self.instance(step.get("instance").and_then(Value::as_str));
                 let command = super::entries::command(&self.world, &step, instance, number)?;
                 check_reply(self.world.apply(command).reply, step.get("rejected").and_then(Value::as_str))

@@ -45,7 +45,9 @@ impl Interpreter<'_, '_> {
     }
 
     pub(super) fn withdraw_question(&mut self, owner: &Owner) {
-        if let Some(instance) = owner.instance().filter(|_| self.context.state.rules().incidents_are_work()) {
+        if let Some(instance) = owner.instance()
+            && self.context.state.rules().incidents_are_work()
+        {
             work_items::withdraw(self.context, instance, |waiting| waiting == owner);
             self.context.changed(Topic::Entries);
         }

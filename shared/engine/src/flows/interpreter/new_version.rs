@@ -1,5 +1,5 @@
-//! An entry takes the current version of its flow when it enters a stage. Its state is its fields, so only its position has to be found
-//! again, by the names of the top-level tasks.
+//! An entry takes the current flow of its register when it enters a stage: a new version, or a copy with another name. Its state is its
+//! fields, so only its position has to be found again, by the names of the top-level tasks.
 
 use super::{Cursor, Interpreter};
 use crate::state::instance::{Frame, TaskList};
@@ -17,12 +17,11 @@ impl Interpreter<'_, '_> {
         let [Frame::List { list: TaskList::Root, index }] = cursor.token.frames.as_slice() else { return None };
         let state = &*self.context.state;
         let old = cursor.plan.clone();
-        let current = state.current_flows.iter().find(|key| key.namespace == old.key.namespace && key.name == old.key.name)?;
-        let new = state.plans.get(current).filter(|new| new.key != old.key && new.runs_in(&state.group))?.clone();
+        let new = state.current_flow_of_register(register).filter(|new| new.key != old.key && new.runs_in(&state.group))?.clone();
         let site = state.site_of_instance(&cursor.id);
         // After a restore, the questions about calls belong to the tasks of the old version.
         let is_in_doubt = self.instance(&cursor.id)?.lineage.doubt.is_some();
-        if new.process.as_ref()?.register != *register || is_in_doubt || !state.missing_settings(&new.key, site.as_ref()).is_empty() {
+        if is_in_doubt || !state.missing_settings(&new.key, site.as_ref()).is_empty() {
             return None;
         }
         let position = next_in_version(&old, *index as usize, then, &new)?;

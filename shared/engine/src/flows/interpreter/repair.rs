@@ -62,7 +62,8 @@ impl Interpreter<'_, '_> {
     /// Remembers that a task of an entry acts on the world. Returns the incident if it has done so before a person sent the entry back.
     pub(super) fn held_as_repetition(&mut self, cursor: &Cursor, acts: impl FnOnce(&Self) -> bool) -> Option<Problem> {
         let (id, _) = self.context.state.entry_of_instance(&cursor.id)?;
-        let (id, name) = (id.clone(), cursor.top()?.name.clone());
+        let id = id.clone();
+        let name = cursor.top()?.name.clone();
         if !acts(self) {
             return None;
         }

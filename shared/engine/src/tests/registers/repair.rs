@@ -102,3 +102,27 @@ fn going_on_skips_no_decision_check_or_missing_value() {
         assert_eq!(yard.stage(&id) == "Next", expected.is_none(), "{task}");
     }
 }
+
+#[test]
+fn a_booking_follows_its_corrected_period_or_refuses_it() {
+    let book = "book: { call: resource.allocate, with: { pool: slots, period: '${ $entry.slot }' } }";
+    let mut yard = yard(&[book, &step("One")]);
+    let Resource::Pool(pool) = resource::read("{ kind: pool, name: slots, site: hq, units: [ { name: gate } ] }").unwrap().remove(0) else {
+        panic!("no pool")
+    };
+    yard.state.pools.insert("slots".into(), crate::state::pool::PoolState::new(pool));
+    let first = yard.book("A 1", 60);
+    let second = yard.book("B 2", 120);
+    let slot_of_first = format!(r#"{{"slot": {}}}"#, yard.entry(&first).value("slot").to_json());
+    let slot_of_second = yard.entry(&second).value("slot").clone();
+
+    let refusal = yard.correct(&second, &slot_of_first).unwrap_err();
+    assert!(refusal.message.contains("the next free period is"), "{refusal}");
+    assert_eq!(*yard.entry(&second).value("slot"), slot_of_second);
+
+    let [from, until] = [300, 360].map(|minutes| yard.at.plus(minutes * MINUTE).to_rfc3339());
+    yard.correct(&first, &format!(r#"{{"slot": {{"from": "{from}", "until": "{until}"}}}}"#)).unwrap();
+    yard.correct(&second, &slot_of_first).unwrap();
+    let late = yard.book("C 3", 300);
+    assert!(yard.state.problem_of_entry(&late).is_some(), "the moved booking holds its new period");
+}

@@ -61,6 +61,19 @@ fn running_entries_take_a_new_version_at_their_next_stage() {
 }
 
 #[test]
+fn running_entries_take_a_copy_of_their_flow_as_a_new_version() {
+    let steps = ["One", "Two"].map(step);
+    let mut yard = yard(&[&steps[0], &steps[1]]);
+    let id = yard.start(r#"{"plate": "A 1"}"#);
+    yard.state.flows.values_mut().for_each(|flow| flow.enabled = false);
+    let copy = flow(1, &[&steps[0], &step("Added"), &steps[1]]).replace("namespace: test", "namespace: own");
+    let mut yard = Harness { at: yard.at, ..Harness::of(yard.state, &[&copy]) };
+    assert_eq!(yard.state.entries_before_new_steps(yard.state.flow_of_register("van").unwrap()), (1, 1));
+    yard.complete("One", "{}");
+    assert_eq!(yard.stage(&id), "Added");
+}
+
+#[test]
 fn a_work_item_names_its_entry_shows_its_fields_and_saves_its_answers() {
     let ask = "ask: { call: human.task, with: { to: 'role:stores', title: Weigh, show: [ order ], ask: [ gross ] } }";
     let mut yard = yard(&[ask, &step("Next")]);

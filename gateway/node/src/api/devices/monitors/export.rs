@@ -44,7 +44,8 @@ pub(super) async fn export(app: App, ExportMonitorReadings { site, name, query }
     if monitor.kept_series().is_empty() {
         return Err(ApiError::invalid(format!("monitor `{}` keeps no readings; give it `keep: {{ days: 730 }}`", monitor.name)));
     }
-    let (site, period) = (monitor.site(), period_of(&app, &query)?);
+    let site = monitor.site();
+    let period = period_of(&app, &query)?;
     let (names, courses) = read_courses(&app, &monitor, &period).await?;
     // Without the trail of the building, the file would show no excursions.
     app.loaded_group(&spalla_shared::id::GroupId::of_site(&site))?;
@@ -106,7 +107,9 @@ impl Export {
         for (name, course) in self.names.iter().zip(&self.courses) {
             let all = course.slices(u32::MAX).pop().unwrap_or_default();
             let (low, high) = all.range.map(|(low, high)| (number_text(low), number_text(high))).unwrap_or_default();
-            let (unit, readings, missing) = (name.unit.as_deref().unwrap_or_default(), all.readings.to_string(), all.missing.to_string());
+            let unit = name.unit.as_deref().unwrap_or_default();
+            let readings = all.readings.to_string();
+            let missing = all.missing.to_string();
             push_csv(file, &[name.device.as_str(), &name.device_title, &name.property, unit, &readings, &missing, &low, &high]);
         }
     }
@@ -115,7 +118,9 @@ impl Export {
         begin_table(file, &["Gap of", "Property", "From", "Until", "Minutes"]);
         for (name, course) in self.names.iter().zip(&self.courses) {
             for gap in course.gaps() {
-                let (from, until, minutes) = (self.minute_text(gap.start), self.minute_text(gap.end), (gap.end - gap.start).to_string());
+                let from = self.minute_text(gap.start);
+                let until = self.minute_text(gap.end);
+                let minutes = (gap.end - gap.start).to_string();
                 push_csv(file, &[name.device.as_str(), &name.property, &from, &until, &minutes]);
             }
         }
@@ -129,7 +134,8 @@ impl Export {
     fn write_proofs(&self, file: &mut String, proofs: &[DayProof]) {
         begin_table(file, &["Day (UTC)", "Recorded by gateway", "SHA-256", "Audit record", "Check"]);
         for proof in proofs {
-            let (day, gateway) = (day_text(proof.day), proof.gateway.to_string());
+            let day = day_text(proof.day);
+            let gateway = proof.gateway.to_string();
             let (record, check) = check_day(proof, self.seals.iter().filter(|seal| seal.day == day && seal.gateway == gateway).collect());
             let record = record.map(|seq| seq.to_string()).unwrap_or_default();
             push_csv(file, &[&day, &gateway, proof.hash.as_deref().unwrap_or_default(), &record, check]);

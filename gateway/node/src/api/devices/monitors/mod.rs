@@ -86,7 +86,8 @@ async fn curves(app: App, ShowMonitorCurves { site, name, query }: ShowMonitorCu
     let curves =
         names.into_iter().zip(sliced).map(|(series, slices)| KeptCurve { series, slices: slices.iter().map(describe_slice).collect() });
     let excursions = read_excursions(&app, &monitor, &period).await?;
-    let (from, until) = (time_of(period.start), time_of(period.end));
+    let from = time_of(period.start);
+    let until = time_of(period.end);
     Ok(app.read(MonitorCurves { from, until, minutes_per_slice, curves: curves.collect(), excursions }))
 }
 
@@ -106,7 +107,9 @@ fn name_of(mesh: &State, series: &Series) -> SeriesName {
 
 fn describe(app: &App, monitor: &Monitor, live: &LiveReadings) -> MonitorRow {
     let group = app.local_groups().into_iter().find(|group| *group.id() == GroupId::of_site(&monitor.site()));
-    let (mut state, mut since, mut instances) = (if monitor.paused { "paused" } else { "out-of-reach" }, None, Vec::new());
+    let mut state = if monitor.paused { "paused" } else { "out-of-reach" };
+    let mut since = None;
+    let mut instances = Vec::new();
     if let Some(group) = group.filter(|group| group.is_loaded() && !app.site_freshness(group).stale) {
         let site = group.state().read();
         // Until the building has this version of the monitor, its verdict is about another one.
@@ -127,7 +130,8 @@ fn describe(app: &App, monitor: &Monitor, live: &LiveReadings) -> MonitorRow {
     let mesh = app.group.state().read();
     let json = |value: Option<&Value>| serde_json::to_value(value).unwrap_or_default();
     let reading = |(number, series): (usize, Series)| {
-        let (row, value) = (monitor.when.get(number), live.get(&series));
+        let row = monitor.when.get(number);
+        let value = live.get(&series);
         MonitorReading {
             series: name_of(&mesh, &series),
             is: row.map(|row| row.is.as_str().to_owned()),
@@ -187,7 +191,8 @@ async fn read_courses(app: &App, monitor: &Monitor, period: &Range<i64>) -> Resu
         let elsewhere = spalla_api::people::sessions::SiteElsewhere { title: mesh.site_title(site.as_str()).into(), name: site, gateway };
         return Err(ask_elsewhere(ErrorCode::NotFound, "this gateway does not keep the readings of that building", &[elsewhere]));
     }
-    let (all, period) = (monitor.kept_series(), period.clone());
+    let all = monitor.kept_series();
+    let period = period.clone();
     let names = all.iter().map(|series| name_of(&app.group.state().read(), series)).collect();
     let courses = app
         .monitors

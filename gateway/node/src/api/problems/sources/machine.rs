@@ -25,10 +25,11 @@ const CLOUD: ProblemKind =
 const HEARTBEAT: ProblemKind = ProblemKind::warning("heartbeat-failing", Verb::Mesh, "/help/problems#a-single-gateway");
 const EXPORT: ProblemKind = ProblemKind::notice("export-needed", Verb::Export, "/help/operations#how-long-history-is-kept");
 const HISTORY_ROOM: ProblemKind = ProblemKind::warning("history-does-not-fit", Verb::Mesh, "/help/operations#how-long-history-is-kept");
+const READINGS: ProblemKind = ProblemKind::serious("readings-not-kept", Verb::Mesh, "/help/monitors#kept-readings", 300);
 const PLAIN_MQTT: ProblemKind = ProblemKind::notice("plain-mqtt", Verb::Mesh, "/help/security");
 
 pub const SOURCE: Source = Source {
-    kinds: &[CERTIFICATE, BACKUP_FAILED, BACKUP_OVERDUE, CLOUD, HEARTBEAT, EXPORT, HISTORY_ROOM, PLAIN_MQTT],
+    kinds: &[CERTIFICATE, BACKUP_FAILED, BACKUP_OVERDUE, CLOUD, HEARTBEAT, EXPORT, HISTORY_ROOM, READINGS, PLAIN_MQTT],
     find: Find::AtEachGateway(find),
 };
 
@@ -40,6 +41,7 @@ fn find(app: &App) -> Vec<Problem> {
         (CLOUD, app.gauges.is_cloud_connected() == Some(false)),
         (HEARTBEAT, app.observations.is_heartbeat_failing.load(Ordering::Relaxed)),
         (EXPORT, history.iter().any(|kind| kind.needs_export)),
+        (READINGS, app.monitors.is_keeping_failing.load(Ordering::Relaxed)),
         (PLAIN_MQTT, app.config.devices.is_plain_mqtt_open()),
     ];
     let backup = app.members.backups.lock().as_ref().and_then(|stored| judge_backups(stored, now));
