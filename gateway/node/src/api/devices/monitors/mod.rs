@@ -112,6 +112,7 @@ fn describe(app: &App, monitor: &Monitor, live: &LiveReadings) -> MonitorRow {
         // Until the building has this version of the monitor, its verdict is about another one.
         let (status, began) =
             if site.monitor(&monitor.name) == Some(monitor) { site.monitor_status(monitor) } else { (MonitorStatus::Unknown, None) };
+        let status = if status == MonitorStatus::Fine { confirm_fine(monitor, live) } else { status };
         let open = site.monitor_state(&monitor.name).into_iter().flat_map(|known| known.excursions.values());
         instances = open.flat_map(|excursion| &excursion.instances).filter(|id| site.has_instance(id)).map(ToString::to_string).collect();
         since = began.map(Time);
@@ -147,6 +148,16 @@ fn describe(app: &App, monitor: &Monitor, live: &LiveReadings) -> MonitorRow {
         team: monitor.team.as_ref().map(ToString::to_string),
         kept_days: monitor.keep.as_ref().map(|keep| keep.days),
         instances,
+    }
+}
+
+/// The group learns of a change a second or more later, and after a power cut it still has its last verdict. Only readings prove "fine".
+fn confirm_fine(monitor: &Monitor, live: &LiveReadings) -> MonitorStatus {
+    let verdicts: Option<Vec<bool>> = monitor.when.iter().map(|row| row.holds(live.get(&row.series())?)).collect();
+    match verdicts {
+        None => MonitorStatus::Unknown,
+        Some(verdicts) if verdicts.contains(&false) => MonitorStatus::Fine,
+        Some(_) => MonitorStatus::Pending,
     }
 }
 
