@@ -229,7 +229,7 @@ fn version_of(resource: &Resource) -> String {
 }
 
 /// The flows in `run.workflow` anywhere in a document. The recursion is bounded by its depth.
-pub(crate) fn sub_flows(value: &Value) -> Vec<String> {
+pub fn sub_flows(value: &Value) -> Vec<String> {
     let name = || {
         let workflow = value.get("run")?.get("workflow")?;
         Some(format!("{}/{}", workflow.get("namespace")?.as_str()?, workflow.get("name")?.as_str()?))

@@ -11,7 +11,7 @@ mod item;
 mod registers;
 
 pub use additions::{DEFAULT_FLOWS, add_missing, default_flows, missing};
-pub use item::{Item, Kind, connector, connectors, find, items, profile};
+pub use item::{Item, Kind, connector, connectors, find, items, profile, sub_flows};
 
 #[cfg(test)]
 mod access_system_tests;

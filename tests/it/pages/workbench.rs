@@ -23,6 +23,25 @@ do:
   - secure: { if: .lock, call: device.command, with: { target: hq/lab, command: lock } }
 ";
 
+const USED_BY_A_DRAFT: &str = "
+{ kind: connection, name: tickets, connector: jira, parameters: { url: 'https://tickets.example', project: OPS }, secrets: { login: desk } }
+---
+{ kind: register, name: load, key: plate, form: [ plate ], fields: [ { name: plate, type: plate }, { name: kg, type: number } ] }
+---
+document: { dsl: '1.0.3', namespace: it, name: report, version: '1.0.0', metadata: { spalla/scope: site } }
+do: [ { ticket: { call: tickets.create, with: { title: Weighed } } } ]
+";
+
+const LOAD: &str = "
+document: { dsl: '1.0.3', namespace: it, name: load, version: '1.0.0', metadata: { spalla/scope: site, spalla/register: load } }
+do:
+  - arrive: { call: entry.wait-for-arrival, with: { device: hq/lab, when: seen, match: plate } }
+  - weigh: { call: entry.wait-for-measurement, with: { device: hq/lab, when: stable, value: kg, save: kg } }
+  - weighAgain: { call: entry.wait-for-measurement, with: { device: hq/lab, when: stable, value: kg, save: kg } }
+  - ticket: { call: tickets.create, with: { title: '${ $entry.plate }' } }
+  - report: { run: { workflow: { namespace: it, name: report, version: '1.0.0' } } }
+";
+
 #[tokio::test]
 async fn an_author_changes_a_flow_and_an_engineer_tests_a_device() {
     let mesh = Mesh::start(PROGRAM, &["hq"]).await;
@@ -34,6 +53,8 @@ async fn an_author_changes_a_flow_and_an_engineer_tests_a_device() {
     let (ada, emil, olga) = (Browser::log_in(api, "ada").await, Browser::log_in(api, "emil").await, Browser::log_in(api, "olga").await);
     comments_survive_and_versions_count_up(&ada).await;
     a_draft_is_checked_and_gets_a_scenario(&ada).await;
+    api.declare(USED_BY_A_DRAFT).await;
+    a_draft_is_tried_with_the_connections_registers_and_flows_of_the_mesh(&ada).await;
     a_device_is_renamed_and_keeps_its_login(&emil).await;
     a_test_opens_nothing_without_the_permission_or_in_a_lockdown(&emil, &olga, &mut lock).await;
     let sensor = Device::connect(&mesh.add_device(0, "air", "temperature-sensor").await, Version::V5).await;
@@ -82,6 +103,16 @@ async fn a_draft_is_checked_and_gets_a_scenario(ada: &Browser) {
         assert_eq!(recorded["data"]["status"], end, "{recorded}");
         let played = answer(ada, "/flows/test", &[("text", text), ("scenarios", recorded["data"]["text"].as_str().expect("YAML"))]).await;
         assert_eq!(played["data"][0]["ok"], true, "{played}");
+    }
+}
+
+async fn a_draft_is_tried_with_the_connections_registers_and_flows_of_the_mesh(ada: &Browser) {
+    for (deviations, end) in [("", "completed"), (r#"{"/do/3/ticket": "fails"}"#, "incident")] {
+        let recorded = answer(ada, "/flows/scenario", &[("text", LOAD), ("deviations", deviations)]).await;
+        assert_eq!(recorded["data"]["status"], end, "{recorded}");
+        let scenario = recorded["data"]["text"].as_str().expect("YAML");
+        let played = answer(ada, "/flows/test", &[("text", LOAD), ("scenarios", scenario), ("faults", "yes")]).await;
+        assert!(played["data"][0]["ok"] == true && played["data"][0]["faults"]["failures"] == json!([]), "{played}");
     }
 }
 

@@ -123,7 +123,7 @@ fn load_subjects(scenarios: &[PathBuf], args: &FaultArgs) -> Result<Result<Vec<S
     for resource in tested.iter().filter(|resource| matches!(resource, Resource::Flow(_))) {
         let (_, title) = resource.kind_and_name();
         let Some(plan) = world.state.all_plans().find(|plan| plan.key.to_string() == title) else { continue };
-        subjects.push(Subject { name: title, workload: Workload::of_flow(plan), world: world.clone() });
+        subjects.push(Subject { name: title, workload: Workload::of_flow(&world.state, plan), world: world.clone() });
     }
     Ok(Ok(subjects))
 }

@@ -4,6 +4,7 @@ use super::files;
 use super::test::tests::failures;
 use spalla_engine::State;
 use spalla_engine::core::permission;
+use spalla_engine::flow_test::{recorder, scenario};
 use spalla_library::Kind;
 use spalla_shared::id::GroupId;
 use spalla_shared::resource::Resource;
@@ -111,4 +112,29 @@ fn the_scenarios_of_all_ready_flows_pass_in_buildings_with_other_names() {
     assert!(devices.contains("id: hq-2/device-") && !devices.contains("hq/"));
     let scenarios = files::expand(&["scenarios", "library/scenarios"].map(|name| folder.path().join(name))).unwrap();
     assert_eq!(failures(scenarios, 20), "");
+}
+
+#[test]
+fn a_scenario_can_be_recorded_for_each_ready_flow() {
+    let record_all = || {
+        let mut worlds = files::WorldCache::default();
+        let mut unfinished = Vec::new();
+        for file in files::expand(&[config().join("library/scenarios")])? {
+            let first = scenario::read(&files::read_text(&file)?).unwrap().remove(0);
+            let world = worlds.get(&file, &first)?.unwrap();
+            let name = file.file_stem().unwrap().to_str().unwrap();
+            let flow = world.state.current_flow(&format!("spalla/{name}")).unwrap().clone();
+            let site = world.state.site_names().into_iter().find(|site| world.state.is_switched_on(&flow, Some(site))).unwrap();
+            match recorder::record(world, &flow, &site, &recorder::Deviations::new()) {
+                Ok(recording) if recording.status == "completed" => {}
+                // Their input names a meeting or a pool, which generated data cannot know.
+                Ok(_) if ["booked-visit", "key-loan"].contains(&name) => {}
+                Ok(recording) => unfinished.push(format!("{name}: {}", recording.text)),
+                Err(reason) => unfinished.push(format!("{name}: {reason}")),
+            }
+        }
+        Ok(unfinished)
+    };
+    let unfinished = crate::cli::on_deep_stack(record_all).unwrap();
+    assert!(unfinished.is_empty(), "{}", unfinished.join("\n"));
 }

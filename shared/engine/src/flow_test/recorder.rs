@@ -2,10 +2,11 @@
 //! that this run had, so it passes until the flow changes. Whether that end is right is for the author to judge.
 
 use super::World;
-use super::fault_injection::{answers, generate};
+use super::fault_injection::{answers, entries, generate};
 use super::inspect::{is_assignee, questions};
 use super::scenario::{Scenario, ScenarioRun, calling_task, read, status};
 use crate::record::RecordBody;
+use crate::state::register::LEAVING_TIME_MS;
 use crate::state::work_item::{WorkItem, WorkItemKind};
 use crate::state::{State, TimerKind};
 use serde_json::{Value as Json, json};
@@ -48,7 +49,7 @@ pub struct Point {
 pub fn record(mut world: World, flow: &FlowKey, site: &SiteId, deviations: &Deviations) -> Result<Recording, String> {
     let plan = world.state.plans.get(flow).cloned().ok_or_else(|| format!("the resources declare no flow `{flow}`"))?;
     let given = given(&world.state, &plan, site, deviations);
-    let initial = parse(&given, &json!({ "wait": "PT1S" }))?.given;
+    let initial = parse(&given, &[json!({ "wait": "PT1S" })])?.given;
     initial.building.set_up(&mut world)?;
     // Each attempt copies the world.
     (world.log, world.records) = (Vec::new(), Vec::new());
@@ -76,8 +77,12 @@ impl Recorder<'_> {
 
     /// Executes a step, and keeps it if `is_useful` accepts the run after it.
     fn attempt(&mut self, step: Json, is_useful: impl Fn(&ScenarioRun) -> bool) -> Result<(), String> {
+        self.attempt_all(vec![step], is_useful)
+    }
+
+    fn attempt_all(&mut self, steps: Vec<Json>, is_useful: impl Fn(&ScenarioRun) -> bool) -> Result<(), String> {
         let mut run = self.run.clone();
-        for parsed in parse(&json!({ "resources": ["."] }), &step)?.steps {
+        for parsed in parse(&json!({ "resources": ["."] }), &steps)?.steps {
             if let Some(mismatch) = run.step(&parsed).into_iter().next() {
                 return Err(mismatch.actual);
             }
@@ -86,7 +91,7 @@ impl Recorder<'_> {
             return Err("the flow did not start".into());
         }
         self.run = run;
-        self.steps.push(step);
+        self.steps.extend(steps);
         Ok(())
     }
 
@@ -110,7 +115,7 @@ impl Recorder<'_> {
         let events = generate::for_listeners(&world.state, world.at, 0).into_iter();
         let events =
             events.map(|event| json!({ "event": { "type": &*event.kind, "source": &*event.source, "data": Json::from(&event.data) } }));
-        let is_inside = world.state.work_items.is_empty() && !world.state.visits.is_empty();
+        let is_inside = world.state.work_items.is_empty() && !world.state.visits.is_empty() && self.plan.process.is_none();
         let exit = is_inside.then(|| json!({ "visit": { "action": "check-out" } }));
         let is_of_flow = |kind: &TimerKind| {
             !matches!(kind, TimerKind::Schedule { .. } | TimerKind::VisitRemoval { .. } | TimerKind::DoorModeResend { .. })
@@ -121,8 +126,13 @@ impl Recorder<'_> {
         let others: Vec<Json> = exit.into_iter().chain(events).collect();
         // A call that gets no response ends with its deadline, not with an event.
         let others = if world.state.effects.is_empty() { others } else { Vec::new() };
+        // A device takes a measurement without a name only after the last thing has left it.
+        let reports = entries::reports(&world.state).into_iter().map(|report| json!({ "event": Json::from(&report) }));
+        let reports: Vec<Vec<Json>> =
+            reports.flat_map(|step| [vec![step.clone()], vec![json!({ "wait": duration(LEAVING_TIME_MS) }), step]]).collect();
+        let mut attempts = reports.into_iter().chain(others.into_iter().chain(waits).map(|step| vec![step]));
         answers.into_iter().any(|step| self.attempt(step, |_| true).is_ok())
-            || others.into_iter().chain(waits).any(|step| self.attempt(step, |run| task_records(&run.world) > before).is_ok())
+            || attempts.any(|steps| self.attempt_all(steps, |run| task_records(&run.world) > before).is_ok())
     }
 
     /// The step in which somebody completes the work item. `None`: no one does.
@@ -186,8 +196,8 @@ impl Recorder<'_> {
     }
 }
 
-fn parse(given: &Json, step: &Json) -> Result<Scenario, String> {
-    let text = json!({ "scenario": "recorded", "given": given, "when": [step] }).to_string();
+fn parse(given: &Json, steps: &[Json]) -> Result<Scenario, String> {
+    let text = json!({ "scenario": "recorded", "given": given, "when": steps }).to_string();
     let scenarios = read(&text).map_err(|findings| findings.first().map(|first| first.message.clone()).unwrap_or_default())?;
     scenarios.into_iter().next().ok_or_else(String::new)
 }
@@ -215,7 +225,7 @@ fn given(state: &State, plan: &Plan, site: &SiteId, deviations: &Deviations) -> 
     }
     let missing = state.missing_settings(&plan.key, Some(site)).into_iter();
     let settings: serde_json::Map<String, Json> =
-        missing.map(|setting| (setting.name.to_string(), example(state, setting, site))).collect();
+        missing.map(|setting| (setting.name.to_string(), example(state, plan, setting, site))).collect();
     let mut given = json!({ "resources": ["."], "site": site.as_str() });
     if !settings.is_empty() || !state.is_switched_on(&plan.key, Some(site)) {
         given["settings"] = json!({ plan.key.full_name(): settings });
@@ -226,7 +236,7 @@ fn given(state: &State, plan: &Plan, site: &SiteId, deviations: &Deviations) -> 
     given
 }
 
-fn example(state: &State, setting: &Setting, site: &SiteId) -> Json {
+fn example(state: &State, plan: &Plan, setting: &Setting, site: &SiteId) -> Json {
     let value = match setting.kind {
         _ if !setting.choices.is_empty() => json!(setting.choices.first().map(|(value, _)| Json::from(value))),
         SettingKind::Reference(Reference::Site) => json!(site.as_str()),
@@ -237,14 +247,28 @@ fn example(state: &State, setting: &Setting, site: &SiteId) -> Json {
         }
         SettingKind::Reference(Reference::Role) => json!(state.people.values().flat_map(|person| &person.roles).next().map(|role| &**role)),
         SettingKind::Reference(Reference::Person) => json!(person(state)),
-        SettingKind::Reference(Reference::Pool) => json!(state.pools.keys().next().map(|pool| &**pool)),
-        SettingKind::Reference(Reference::Connection) => json!(state.connections.keys().next().map(|connection| &**connection)),
+        SettingKind::Reference(Reference::Pool) => {
+            let mut usable = state.pools.values().map(|known| &known.pool).filter(|pool| pool.site.as_ref().is_none_or(|own| own == site));
+            json!(usable.next().map(|pool| &*pool.name))
+        }
+        SettingKind::Reference(Reference::Connection) => json!(connection(state, plan, &setting.name)),
         SettingKind::Boolean => json!(true),
         SettingKind::Integer | SettingKind::Number => setting.schema.get("minimum").map_or(json!(1), Json::from),
         SettingKind::Time => json!("12:00"),
         SettingKind::Line | SettingKind::Text => json!("example"),
     };
     if setting.is_list { json!([value]) } else { value }
+}
+
+/// One that has all operations that the flow calls through the setting.
+fn connection<'a>(state: &'a State, plan: &Plan, setting: &str) -> Option<&'a str> {
+    let calls = plan.tasks.iter().filter_map(|task| task.function_call()?.0.split_once('.'));
+    let operations: Vec<&str> = calls.filter(|(name, _)| *name == setting).map(|(_, operation)| operation).collect();
+    let fitting = state.connections.values().find(|connection| {
+        let connector = state.connector(&connection.connector);
+        connector.is_some_and(|connector| operations.iter().all(|operation| connector.operations.contains_key(*operation)))
+    });
+    fitting.map(|connection| &*connection.name)
 }
 
 fn devices<'a>(state: &'a State, site: &SiteId) -> impl Iterator<Item = &'a Device> {
@@ -272,7 +296,7 @@ fn starts(state: &State, plan: &Plan, site: &SiteId) -> Vec<Json> {
             json!({ "visit": { "action": "walk-in", "flow": flow, "name": "Vera Vogel", "email": "vera@example.org", "host": host } }),
         );
     }
-    let generated = Json::from(&generate::input(plan.input.schema.as_deref()));
+    let generated = Json::from(&entries::input(state, plan));
     if let Some(Schedule::On(selection)) = &plan.schedule
         && let Some(mut event) = generate::start_events(selection, plan).first().map(|event| Json::from(event.fields()))
     {
@@ -307,6 +331,9 @@ fn starts(state: &State, plan: &Plan, site: &SiteId) -> Vec<Json> {
         if let (Some(field), Some(value)) = (input.get_mut(name).filter(|field| field.is_string()), value) {
             *field = json!(value);
         }
+    }
+    if plan.process.is_some() {
+        input["site"] = json!(site.as_str());
     }
     steps.extend([input, generated].map(|input| json!({ "start": { "flow": flow, "input": input } })));
     steps

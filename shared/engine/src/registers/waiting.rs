@@ -8,7 +8,7 @@ use spalla_shared::flow::plan::{Plan, Task, Template};
 use spalla_shared::id::{InstanceId, SiteId};
 use spalla_shared::value::Value;
 
-pub(super) struct Waiting<'a> {
+pub(crate) struct Waiting<'a> {
     pub plan: &'a Plan,
     pub task: &'a Task,
     pub number: u32,
@@ -28,7 +28,7 @@ impl Waiting<'_> {
 }
 
 /// Without the forks, which wait only for their branches.
-pub(super) fn tasks<'a>(state: &'a State, id: &InstanceId) -> Vec<Waiting<'a>> {
+pub(crate) fn tasks<'a>(state: &'a State, id: &InstanceId) -> Vec<Waiting<'a>> {
     let Some(instance) = state.instances.get(id) else { return Vec::new() };
     let Some(plan) = state.plans.get(&instance.flow) else { return Vec::new() };
     let tokens = instance.tokens.iter().filter(|(_, token)| token.wait != Wait::Join);
@@ -36,7 +36,7 @@ pub(super) fn tasks<'a>(state: &'a State, id: &InstanceId) -> Vec<Waiting<'a>> {
 }
 
 /// An argument that is the same for all entries of a building. Null if it is missing or fails.
-pub(super) fn argument(state: &State, plan: &Plan, task: &Task, site: Option<&SiteId>, name: &str) -> Value {
+pub(crate) fn argument(state: &State, plan: &Plan, task: &Task, site: Option<&SiteId>, name: &str) -> Value {
     let Some((_, with)) = task.function_call() else { return Value::Null };
     if let Template::Object(fields) = with
         && let Some((_, Template::Expression(expression))) = fields.iter().find(|(field, _)| **field == *name)

@@ -15,9 +15,10 @@ use spalla_engine::flow_test::{World, scenario, setup};
 use spalla_shared::flow::Diagnostic;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{GroupId, SiteId};
-use spalla_shared::resource::FlowSettings;
 use spalla_shared::resource::{self, Resource};
+use spalla_shared::resource::{FlowDocument, FlowSettings};
 use spalla_shared::time::Timestamp;
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 use tokio::sync::Semaphore;
 
@@ -117,6 +118,7 @@ async fn simulate<T: Send + 'static>(
         .map_err(|_| ApiError::new(ErrorCode::Busy, "this gateway is playing the scenarios of another request; try again in a moment"))?;
     let mesh = State::new(GroupId::mesh());
     let mut resources = with_drafts(for_flow_tests(&app.group.state().read()), drafts);
+    add_sub_flows(&app.group.state().read(), &mut resources);
     spalla_library::add_missing(&mesh, &mut resources)?;
     let settings = app.group.state().read().settings_by_name().map(|(_, settings)| settings.clone()).collect();
     let (result_tx, result) = tokio::sync::oneshot::channel();
@@ -145,6 +147,22 @@ fn with_faults(workload: &Workload, world: &World) -> FaultReport {
         failures.map(|run| FailedFaultRun { fault: run.fault.to_string(), violations: run.violations, trace: run.trace }).collect();
     let unreached = report.unreached_tasks.iter().map(ToString::to_string).collect();
     FaultReport { runs: report.runs, planned: total, failures, unreached }
+}
+
+/// Adds the deployed flows that the drafts run, directly or through others.
+fn add_sub_flows(state: &State, resources: &mut Vec<Resource>) {
+    let mut unread: Vec<FlowDocument> =
+        resources.iter().filter_map(|resource| if let Resource::Flow(flow) = resource { Some(flow.clone()) } else { None }).collect();
+    let mut known: BTreeSet<String> = unread.iter().filter_map(|flow| FlowKey::of(&flow.document)).map(|key| key.full_name()).collect();
+    while let Some(flow) = unread.pop() {
+        for name in spalla_library::sub_flows(&flow.document).into_iter().filter(|name| known.insert(name.clone())) {
+            for (_, version) in state.versions_of_flow(&name).filter(|(_, version)| version.enabled) {
+                let sub_flow = FlowDocument::new(version.document.clone());
+                unread.push(sub_flow.clone());
+                resources.push(Resource::Flow(sub_flow));
+            }
+        }
+    }
 }
 
 /// Drafts replace declared resources with the same kind and name.

@@ -80,7 +80,7 @@ impl Deployable for Connection {
 impl Kind for Connection {
     /// Flows of site groups call other systems too.
     const PLACEMENT: Placement<Self> = Placement::AllSites;
-    const IS_IN_FLOW_TESTS: bool = false;
+    const IS_IN_FLOW_TESTS: bool = true;
 
     fn all(state: &State) -> impl Iterator<Item = &Self> {
         state.connections.values().map(AsRef::as_ref)

@@ -66,7 +66,7 @@ impl Deployable for Connector {
 impl Kind for Connector {
     /// Flows of site groups call other systems too.
     const PLACEMENT: Placement<Self> = Placement::AllSites;
-    const IS_IN_FLOW_TESTS: bool = false;
+    const IS_IN_FLOW_TESTS: bool = true;
 
     fn all(state: &State) -> impl Iterator<Item = &Self> {
         state.connectors.keys().filter_map(|name| Self::find(state, name))

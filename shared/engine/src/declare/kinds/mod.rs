@@ -314,11 +314,12 @@ pub fn permission_to_read(resource: &ResourceKey) -> Option<(Verb, Place)> {
 /// The declared resources with which a gateway tests the draft of a flow. Flows are left out: another version of the draft would start too.
 pub fn for_flow_tests(state: &State) -> Vec<Resource> {
     let kinds = ResourceKind::ALL.into_iter().filter(|kind| with_kind!(*kind, K => K::IS_IN_FLOW_TESTS));
-    // Tests have no connections, so they play the doors of other systems as any other.
+    // Tests only answer the calls of flows, so they play the doors of other systems as any other.
     let simulated = |resource| match resource {
         Resource::Device(door) if door.connection.is_some() => {
             Resource::Device(spalla_shared::resource::Device { connection: None, parameters: BTreeMap::new(), ..door })
         }
+        Resource::Connection(connection) => Resource::Connection(spalla_shared::connector::Connection { access: None, ..connection }),
         other => other,
     };
     kinds.flat_map(|kind| state.declared_of_kind(kind)).map(simulated).collect()

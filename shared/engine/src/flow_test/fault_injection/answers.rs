@@ -21,7 +21,8 @@ pub fn willing(item: &WorkItem) -> Answer {
     }
 }
 
-fn values(fields: &[Field]) -> Value {
+/// Days and times are near the default clock of a scenario, 2026-11-23T09:00:00Z.
+pub fn values(fields: &[Field]) -> Value {
     Value::object(fields.iter().map(|field| (&*field.name, value(field))))
 }
 
@@ -32,9 +33,9 @@ fn value(field: &Field) -> Value {
         FieldType::YesNo => Value::Bool(true),
         FieldType::Choice => field.choices.first().cloned().map_or(Value::Null, Value::String),
         FieldType::Number => Value::Int(1),
-        FieldType::Day => Value::from("2027-01-04"),
-        FieldType::Time => Value::from("2027-01-04T09:00:00Z"),
-        FieldType::Period => Value::object([("from", Value::from("2027-01-04T09:00:00Z")), ("until", Value::from("2027-01-04T10:00:00Z"))]),
+        FieldType::Day => Value::from("2026-11-30"),
+        FieldType::Time => Value::from("2026-11-23T10:00:00Z"),
+        FieldType::Period => Value::object([("from", Value::from("2026-11-23T09:00:00Z")), ("until", Value::from("2026-11-23T10:00:00Z"))]),
         FieldType::Plate => Value::from("MU-L 305"),
         FieldType::Phone => Value::from("+4915123456789"),
         FieldType::Email => Value::from("example@example.com"),

@@ -6,6 +6,7 @@
 
 pub(in crate::flow_test) mod answers;
 mod campaign;
+pub(in crate::flow_test) mod entries;
 mod fault;
 pub(in crate::flow_test) mod generate;
 mod runner;

@@ -2,12 +2,13 @@
 
 use super::fault::Fault;
 use super::workload::Workload;
-use super::{generate, summary};
+use super::{entries, generate, summary};
 use crate::command::{Accepted, Command, FlowSelector, OperatorAction, Reply, WorkItemAction};
 use crate::flow_test::environment::default_response;
 use crate::flow_test::function_call::FunctionCall;
 use crate::flow_test::inspect::{executing_node, is_assignee, questions, unreleased_resources};
 use crate::flow_test::responses::{Response, Responses};
+use crate::flow_test::stub::EventTemplate;
 use crate::flow_test::{World, template};
 use crate::record::{InstanceStatus, RecordBody};
 use crate::state::TimerKind;
@@ -232,7 +233,7 @@ impl<'a> Runner<'a> {
             self.complete_work_item(&item);
             return true;
         }
-        if self.send_event() {
+        if self.send_report() || self.send_event() {
             return true;
         }
         self.advance_time()
@@ -332,10 +333,6 @@ impl<'a> Runner<'a> {
     /// Sends the next event for which a task listens: one of the workload, otherwise a generated one. Returns whether an event was
     /// accepted.
     fn send_event(&mut self) -> bool {
-        if self.run.events_sent < self.workload.events.len() && self.is_device_awaited() {
-            self.send_next();
-            return true;
-        }
         if self.state().listeners.is_empty() {
             return false;
         }
@@ -359,10 +356,21 @@ impl<'a> Runner<'a> {
         false
     }
 
-    /// Whether an entry waits for an arrival or a measurement, which needs no listener.
-    fn is_device_awaited(&self) -> bool {
-        let mut tokens = self.state().instances.values().flat_map(|instance| instance.tokens.values());
-        tokens.any(|token| matches!(&token.wait, Wait::External(what) if &**what == "event"))
+    /// Sends an entry the report of a device that it waits for. Whether a task has taken it shows in the next step.
+    fn send_report(&mut self) -> bool {
+        let Some(report) = entries::reports(self.state()).into_iter().next() else { return false };
+        if self.run.events_sent < self.workload.events.len() {
+            self.send_next();
+            return true;
+        }
+        if !self.workload.generates_events || self.generated_events >= GENERATED_EVENTS_MAX {
+            return false;
+        }
+        self.generated_events += 1;
+        let number = 1_000_000 + self.run.world.state.applied;
+        let Ok(event) = EventTemplate::of(&report).event(self.run.world.at, number, &Value::Null) else { return false };
+        self.send(event);
+        true
     }
 
     fn send_next(&mut self) -> bool {

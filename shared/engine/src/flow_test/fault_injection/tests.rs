@@ -52,7 +52,7 @@ fn run_faults(bug: Option<fn(&mut State, &Command)>, only: Option<Fault>) -> Rep
     resources.extend(resource::read(FLOW).unwrap());
     let world = setup::create_world(Timestamp(1_795_424_400_000), resources).unwrap();
     let plan = world.state.plans.values().next().unwrap();
-    let workload = Workload { injected_bug: bug, ..Workload::of_flow(plan) };
+    let workload = Workload { injected_bug: bug, ..Workload::of_flow(&world.state, plan) };
     inject_faults(&workload, &world, only, |_, _| true)
 }
 
@@ -136,7 +136,7 @@ schedule: { on: { one: { with: { type: x } } } }
 do: [ { note: { set: { a: 1 } } } ]
 ";
     let world = setup::create_world(Timestamp(1_795_424_400_000), resource::read(flow).unwrap()).unwrap();
-    let workload = Workload::of_flow(world.state.plans.values().next().unwrap());
+    let workload = Workload::of_flow(&world.state, world.state.plans.values().next().unwrap());
     let report = inject_faults(&workload, &world, None, |_, _| true);
     assert!(report.failures.is_empty(), "{:?}", report.failures);
 }
@@ -151,7 +151,7 @@ do:
   - read: { call: access.modes, with: { site: hq } }
   - again: { if: '.lockdowns != []', set: { isLocked: true }, then: week }";
     let world = setup::create_world(Timestamp(1_795_424_400_000), resource::read(flow).unwrap()).unwrap();
-    let workload = Workload::of_flow(world.state.plans.values().next().unwrap());
+    let workload = Workload::of_flow(&world.state, world.state.plans.values().next().unwrap());
     let report = inject_faults(&workload, &world, Some(Fault::None), |_, _| true);
     assert!(report.failures.is_empty(), "{:#?}", report.failures);
 }

@@ -1,6 +1,7 @@
 //! The workload of a run: how the flow starts and which events it receives. Taken from a scenario, or generated from the flow.
 
-use super::generate;
+use super::{entries, generate};
+use crate::State;
 use crate::flow_test::World;
 use crate::flow_test::responses::Responses;
 use crate::flow_test::scenario::{Action, Scenario};
@@ -21,17 +22,17 @@ pub struct Workload {
     pub responses: Responses,
     /// A bug that tests inject into the state after each log entry. The checks must detect it.
     #[cfg(test)]
-    pub injected_bug: Option<fn(&mut crate::State, &crate::Command)>,
+    pub injected_bug: Option<fn(&mut State, &crate::Command)>,
 }
 
 impl Workload {
     /// Generates a workload from the input schema, the schedule and the event filters of a flow.
-    pub fn of_flow(plan: &Plan) -> Self {
+    pub fn of_flow(state: &State, plan: &Plan) -> Self {
         let events = match &plan.schedule {
             Some(Schedule::On(consume)) => generate::start_events(consume, plan),
             _ => Vec::new(),
         };
-        let start = events.is_empty().then(|| generate::input(plan.input.schema.as_deref()));
+        let start = events.is_empty().then(|| entries::input(state, plan));
         Self {
             flow: plan.key.clone(),
             start,
