@@ -2,22 +2,22 @@
 
 use super::client::Client;
 use super::error::ApiRefusal;
-use super::{PageError, Ui, segment};
+use super::{PageError, Ui, flow_steps, segment};
 use axum::Router;
 use axum::extract::{Form, Path, Query};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
-use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde::Deserialize;
+use serde_json::json;
+use spalla_api::ErrorCode;
 use spalla_api::content::Optional;
 use spalla_api::flows::diagrams::ShowInstanceTimeline;
-use spalla_api::flows::instance_trace::TraceEntry;
 use spalla_api::flows::instances::{InstanceOperation, InstanceQuery, ListInstances, OperateInstance, ShowInstance};
 use spalla_api::flows::requests::ShowMilestones;
 use spalla_api::flows::versions::{FlowQuery, ListFlows};
-use spalla_api::{ErrorCode, Time};
 use spalla_shared::id::InstanceId;
 use spalla_shared::search_text::compact;
+use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;
 
 /// Instances on one page.
@@ -77,7 +77,9 @@ async fn instance(client: Client, Path(id): Path<InstanceId>) -> Result<Response
     let instance = client.call(ShowInstance { id }).await?.data;
     let flow = &instance.instance.flow;
     let title = titles(&client, flow.rsplit_once(':').map(|(name, _)| name)).await?.remove(flow);
-    let steps = steps(instance.trace.as_deref().unwrap_or_default());
+    let now = Timestamp(jiff::Timestamp::now().as_millisecond());
+    let trace = instance.trace.as_deref().unwrap_or_default();
+    let steps = flow_steps::waterfall(trace, instance.instance.ended_at.map_or(now, |at| at.0));
     let values = json!({ "instance": instance, "timeline": timeline, "heading": title, "steps": steps, "request": request });
     client.page("pages/instance.html", values).await
 }
@@ -86,46 +88,6 @@ async fn instance(client: Client, Path(id): Path<InstanceId>) -> Result<Response
 async fn titles(client: &Client, name: Option<&str>) -> Result<BTreeMap<String, String>, ApiRefusal> {
     let flows = client.call(ListFlows { query: FlowQuery { flow: name.map(str::to_owned), ..FlowQuery::default() } }).await?.data;
     Ok(flows.into_iter().filter_map(|row| Some((row.flow, row.title?))).collect())
-}
-
-/// One execution of a task.
-#[derive(Debug, Serialize)]
-struct Step<'a> {
-    reference: &'a str,
-    name: &'a str,
-    at: Time,
-    /// `running`, `skipped`, or the last event of its trace, such as `completed`, `faulted` or `incident`.
-    state: &'a str,
-    /// The function that it calls, or the kind of the task.
-    kind: &'a str,
-    /// `input`, `arguments`, `output` or `error`, each with its value as YAML; `None` if the value was too large to be recorded.
-    data: Vec<(&'static str, Option<String>)>,
-}
-
-/// In the order in which they started.
-fn steps(trace: &[TraceEntry]) -> Vec<Step<'_>> {
-    let shown = |value: &Value| value.get("spalla/omittedBytes").is_none().then(|| spalla_shared::yaml::text(value).trim_end().to_owned());
-    let mut steps: Vec<Step> = Vec::new();
-    for TraceEntry { reference, name, at, event, data, .. } in trace {
-        let is_open = |step: &&mut Step| step.reference == reference && matches!(step.state, "running" | "incident");
-        let new = |state, kind, data| Step { reference, name, at: *at, state, kind, data };
-        match (event.as_str(), steps.iter_mut().rev().find(is_open)) {
-            ("started", _) => steps.push(new("running", data["kind"].as_str().unwrap_or_default(), vec![("input", shown(&data["input"]))])),
-            ("skipped", None) => steps.push(new("skipped", "", Vec::new())),
-            ("called", Some(step)) => {
-                step.kind = data["function"].as_str().unwrap_or(step.kind);
-                step.data.push(("arguments", shown(data.get("with").unwrap_or(data))));
-            }
-            ("retrying", Some(step)) if step.state == "incident" => step.state = "faulted",
-            (state @ ("completed" | "skipped" | "faulted" | "incident" | "cancelled"), Some(step)) => {
-                step.state = state;
-                let label = if matches!(state, "completed" | "skipped") { "output" } else { "error" };
-                step.data.extend((state == "completed" || !data.is_null()).then(|| (label, shown(data))));
-            }
-            _ => {}
-        }
-    }
-    steps
 }
 
 #[derive(Deserialize)]

@@ -43,6 +43,7 @@ mod floors;
 mod flow_editor;
 mod flow_runs;
 mod flow_start;
+mod flow_steps;
 mod flow_text;
 mod flows;
 mod form_responses;

@@ -11,8 +11,10 @@ use axum::routing::get;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use spalla_api::registers::entries::{BoardQuery, EntryQuery, ListEntries, ShowBoard};
+use spalla_api::registers::figures::{EntryFigureQuery, ShowEntryFigures};
 use spalla_api::registers::list::{ListRegisters, RegisterRow, ShowRegister};
 use spalla_shared::field::{Field, FieldType};
+use std::collections::BTreeMap;
 
 /// Entries on one page of a list.
 const PAGE_LEN: usize = 50;
@@ -47,7 +49,12 @@ struct Filter {
 
 async fn overview(client: Client) -> Result<Response, PageError> {
     let registers = client.call_if_served(ListRegisters {}).await?;
-    client.page("pages/registers.html", json!({ "registers": registers })).await
+    let mut medians_ms = BTreeMap::new();
+    for process in registers.iter().flat_map(|registers| &registers.data).filter(|register| register.flow.is_some()) {
+        let figures = client.call(ShowEntryFigures { name: process.name.clone(), query: EntryFigureQuery::default() }).await?.data;
+        medians_ms.extend(figures.whole.median_ms.map(|median| (process.name.clone(), median)));
+    }
+    client.page("pages/registers.html", json!({ "registers": registers, "medians": medians_ms })).await
 }
 
 async fn board(client: Client, Path(name): Path<String>, Query(filter): Query<Filter>) -> Result<Response, PageError> {
