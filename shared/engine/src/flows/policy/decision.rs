@@ -82,7 +82,32 @@ pub enum Decision {
 }
 
 /// Decides with the people, roles and areas that `state` declares. An expression that fails denies the action.
+///
+/// A visitor who gives the address of a declared person is denied whatever that person is, and is allowed nothing for it.
 pub fn decide(policy: &Policy, facts: &Facts, state: &State, budget: &mut EntryBudget) -> Decision {
+    let own = decide_for_holder(policy, facts, state, budget);
+    if matches!(own, Decision::Denied(_)) {
+        return own;
+    }
+    for person in people_with_address_of_visitor(facts, state) {
+        let as_person = Facts { subject: Subject { holder: Some(person.id.clone()), ..facts.subject.clone() }, ..facts.clone() };
+        if let denied @ Decision::Denied(_) = decide_for_holder(policy, &as_person, state, budget) {
+            return denied;
+        }
+    }
+    own
+}
+
+fn people_with_address_of_visitor<'a>(facts: &Facts, state: &'a State) -> Vec<&'a Person> {
+    let is_for_visitor = facts.subject.holder.as_deref().is_some_and(|holder| find_person(state, holder).is_none());
+    if !is_for_visitor || !state.rules().binds_visitors_by_their_address() {
+        return Vec::new();
+    }
+    let address = state.visit_of_instance(&facts.instance).and_then(|(_, visit)| visit.visitor.email.clone());
+    address.map(|address| state.people.named(&address).collect()).unwrap_or_default()
+}
+
+fn decide_for_holder(policy: &Policy, facts: &Facts, state: &State, budget: &mut EntryBudget) -> Decision {
     if !applies(&policy.applies_to, facts, state) {
         return Decision::NotApplicable;
     }

@@ -136,6 +136,34 @@ fn grants_and_credentials_need_what_the_policies_require() {
 }
 
 #[test]
+fn a_visitor_with_the_address_of_a_declared_person_has_only_the_restrictions_of_that_person() {
+    let register =
+        "do:\n  - visit: { call: visit.update, with: { visitor: { name: Somebody, email: '${ .email }' } }, output: { as: $input } }";
+    let flow = named("flow", &VISIT.replacen("do:", register, 1));
+    let declared = "
+{ kind: person, id: '4711', contact: { email: sam@supplier.example }, roles: [ contractor ], certificates: { insurance: '2020-12-31' } }
+---
+{ kind: person, id: ida@supplier.example, roles: [ contractor ], certificates: { insurance: '2030-12-31', safety-briefing: '2030-12-31' } }
+---
+{ kind: policy, name: insured, mode: enforce, applies_to: { actions: [ grant ], areas: [ room/orion ] }, require: { certificates: [ insurance ] } }";
+    for (email, area, reason) in [
+        ("vera@family.example", "main", None),
+        ("Sam@Supplier.example", "main", Some("is valid until 2020-12-31")),
+        ("ida@supplier.example", "main", None),
+        ("ida@supplier.example", "room/orion", Some("is not a declared person")),
+    ] {
+        let mut harness = with_policies(PolicyMode::Enforce, &[&flow]);
+        let deploy = crate::declare::validation::deploy(&harness.state, resource::read(declared).unwrap(), Actor::system());
+        harness.apply(deploy.unwrap()).reply.unwrap();
+        let id = harness.start(&format!(r#"{{"holder": "vera", "email": "{email}", "area": "{area}", "until": "2026-11-23T20:00:00Z"}}"#));
+        sign(&mut harness);
+        let denied = denial(&harness, &id);
+        assert_eq!(denied.is_some(), reason.is_some(), "{email}: {denied:?}");
+        assert!(denied.unwrap_or_default().contains(reason.unwrap_or_default()), "{email}");
+    }
+}
+
+#[test]
 fn a_visitor_needs_the_approval_of_a_host_and_a_rejection_is_none() {
     let visit = named("visitor", VISIT).replace("namespace: test", "namespace: spalla");
     for (choice, denied) in [("approve", false), ("reject", true)] {

@@ -94,6 +94,11 @@ impl Rules {
         self.0 >= 4
     }
 
+    /// Policies also judge a visitor as the declared person with the same address. Before, a visit had nothing to do with that person.
+    pub fn binds_visitors_by_their_address(self) -> bool {
+        self.0 >= 4
+    }
+
     /// An answer must have the format of its field, such as `date`. Before, a form that an expression had built took any text.
     pub fn checks_formats_of_fields(self) -> bool {
         self.0 >= 4
