@@ -50,6 +50,7 @@ test("a cold store that is too warm outside a defrost reaches its team, and its 
   await olive.open("/monitors");
   await olive.shows("Out of limits");
   await olive.save("list");
+  await until("it is a problem of its building", async () => (await olive.open("/buildings"), olive.getByText("Cold store is out of its limits").count()));
   await sam.follow("Check Cold store");
   await sam.save("check");
   await sam.getByRole("group", { name: "It is within its limits" }).getByLabel("Yes").check();

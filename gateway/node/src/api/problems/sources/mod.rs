@@ -9,6 +9,7 @@ mod gateways;
 mod library;
 mod machine;
 mod mail;
+mod monitors;
 mod own_building;
 mod passback;
 mod spares;
@@ -26,6 +27,7 @@ pub const SOURCES: &[Source] = &[
     // The buildings.
     own_building::SOURCE,
     fire_release::SOURCE,
+    monitors::SOURCE,
     buildings::SOURCE,
     // The mesh.
     whole_mesh::SOURCE,
