@@ -34,6 +34,16 @@ impl Format {
 
 /// An XLSX file with one sheet. The columns from `numbers_from` on contain numbers, others texts.
 pub fn workbook<C: AsRef<str>>(title: &str, columns: &[&str], numbers_from: usize, rows: &[impl AsRef<[C]>]) -> Result<Vec<u8>, XlsxError> {
+    mixed_workbook(title, columns, |column| column >= numbers_from, rows)
+}
+
+/// As [`workbook`], with numbers in any columns.
+pub fn mixed_workbook<C: AsRef<str>>(
+    title: &str,
+    columns: &[&str],
+    has_numbers: impl Fn(usize) -> bool,
+    rows: &[impl AsRef<[C]>],
+) -> Result<Vec<u8>, XlsxError> {
     /// Longest text that a cell can hold, characters.
     const CELL_LEN_MAX: usize = 32_767;
     let mut workbook = Workbook::new();
@@ -42,7 +52,7 @@ pub fn workbook<C: AsRef<str>>(title: &str, columns: &[&str], numbers_from: usiz
     sheet.write_row(0, 0, columns.iter().copied())?;
     for (number, row) in (1..).zip(rows) {
         for (column, cell) in row.as_ref().iter().map(AsRef::as_ref).enumerate() {
-            let is_number = column >= numbers_from;
+            let is_number = has_numbers(column);
             let column = u16::try_from(column).unwrap_or(u16::MAX);
             if let (true, Ok(value)) = (is_number, cell.parse::<f64>()) {
                 sheet.write_number(number, column, value)?;

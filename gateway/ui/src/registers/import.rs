@@ -33,6 +33,8 @@ struct Form {
     site: String,
     /// `skip` or `read`: for hidden and struck rows. Empty: not chosen.
     marked: String,
+    /// Of the numbers and days in the file. Empty until one of them has two meanings, and the person has chosen.
+    language: String,
     /// The file, in hexadecimal digits.
     checked: String,
     result: Option<EntryImport>,
@@ -51,6 +53,7 @@ async fn submit(client: Client, Path(name): Path<String>, upload: Multipart) -> 
         Some(file) => (file, false),
         None => {
             form.marked = upload.text("marked");
+            form.language = upload.text("language");
             (Bytes::from(hex::decode(upload.text("checked")).unwrap_or_default()), upload.text("action") == "import")
         }
     };
@@ -61,7 +64,7 @@ async fn submit(client: Client, Path(name): Path<String>, upload: Multipart) -> 
     let query = EntryImportQuery {
         site: given(&form.site),
         dry_run: Some(!is_confirmed),
-        language: Some(client.language.clone()),
+        language: given(&form.language),
         read_marked: given(&form.marked).map(|choice| choice == "read"),
         ..EntryImportQuery::default()
     };

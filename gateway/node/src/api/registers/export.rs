@@ -14,7 +14,7 @@ use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
 use spalla_shared::field::{Field, FieldType};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
-use spalla_systems::table_export::{Format, push_csv, workbook};
+use spalla_systems::table_export::{Format, mixed_workbook, push_csv};
 
 /// The file is built in memory.
 const ROWS_MAX: usize = 50_000;
@@ -64,8 +64,10 @@ fn write(format: Format, seen: &Seen, rows: &Rows, found: &[Found]) -> Result<Ve
             serde_json::to_vec(&found.iter().map(|found| rows.row(found)).collect::<Vec<_>>()).map_err(|error| error.to_string())
         }
         Format::Xlsx => {
-            let numbers_from = fields.len() + OWN_COLUMNS.len() - 1;
-            workbook("Entries", &names, numbers_from, &table.collect::<Vec<_>>()).map_err(|error| error.to_string())
+            let minutes_from = fields.len() + OWN_COLUMNS.len() - 1;
+            let is_number_field = |column: usize| seen.register.fields.get(column).is_some_and(|field| field.kind == FieldType::Number);
+            let has_numbers = |column: usize| column >= minutes_from || is_number_field(column);
+            mixed_workbook("Entries", &names, has_numbers, &table.collect::<Vec<_>>()).map_err(|error| error.to_string())
         }
         Format::Csv => {
             // Without this mark, Excel misreads every name with an accent.
