@@ -249,6 +249,7 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("function", "human.task.ask*", 4),
     ("function", "human.task.callAfter*", 4),
     ("function", "human.task.checks*", 4),
+    ("function", "human.task.continueIfNotOk*", 4),
     ("function", "human.task.due*", 4),
     ("function", "human.task.escalate*", 4),
     ("function", "human.task.every*", 4),

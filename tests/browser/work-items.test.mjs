@@ -21,6 +21,7 @@ do:
         title: Unload the lorry <A&B>
         show: [ { name: gross, type: number, unit: kg, title: Weight in, value: 38420 }, { name: signed, type: signature, value: '\${ .answers.signed }' } ]
         checks: [ { text: Seal intact, photo: true }, No pests ]
+        continueIfNotOk: true
         ask: [ { name: temperature, type: number, unit: °C, required: true } ]
         due: PT1S
         callAfter: PT1S

@@ -35,7 +35,7 @@ do:
   - order: { call: erp.readOrder, with: { id: '${ $entry.order }' }, metadata: *gate }
   - keepOrder: { call: entry.save-values, with: { values: { supplier: '${ .supplierName }', ordered: '${ .openKg }' } } }
   - notOpen: { if: $entry.ordered == null, call: human.approval, with: { to: '${ "role:" + $settings.managers }', question: The order has no open weight. Let the lorry in?, show: [ order, supplier ] } }
-  - sentAway: { if: (.choice // "") == "reject", raise: { error: { type: https://spalla.dev/errors/turned-away, status: 403, title: The lorry was sent away } } }
+  - sentAway: { if: (.choice // "") == "reject", set: { outcome: refused }, then: end }
   - rules:
       call: human.task
       with: { to: '${ if $entry.phone then "link:" + $entry.phone else "role:" + $settings.guards end }', title: '${ $settings.site_rules }', ask: [ signed ], due: PT10M, escalate: [ '${ "role:" + $settings.guards }' ] }
@@ -48,7 +48,7 @@ do:
   - unload:
       metadata: { spalla/milestone: { title: Unloading, target: PT45M } }
       call: human.task
-      with: { to: '${ "duty:" + $settings.stores_staff }', title: Check and unload the lorry, show: [ plate, dock, supplier, order ], checks: [ Seal intact, No pests ], ask: [ seal ], due: PT45M, escalate: [ '${ "role:" + $settings.managers }' ] }
+      with: { to: '${ "duty:" + $settings.stores_staff }', title: Check and unload the lorry, show: [ plate, dock, supplier, order ], checks: [ Seal intact, No pests ], continueIfNotOk: true, ask: [ seal ], due: PT45M, escalate: [ '${ "role:" + $settings.managers }' ] }
   - keepFindings: { call: entry.save-values, with: { values: { findings: '${ .notOk | join(", ") }' } } }
   - decide: { if: $entry.findings, call: human.approval, with: { to: '${ "role:" + $settings.managers }', question: A check has failed. Accept the goods?, show: [ plate, findings, seal ] }, export: { as: '{ accepted: (.choice == "approve") }' }, metadata: { spalla/milestone: { title: Waits for a decision, optional: true } } }
   - freeDock: { call: resource.release, with: { pool: '${ $settings.docks }' } }

@@ -169,7 +169,7 @@ when:
   - event: { type: spalla.device.plate-seen, source: /sites/plant/devices/goods-camera, data: { plate: MU-L 305 } }
   - person: { who: max@example.com, choose: reject }
 expect:
-  status: faulted
-  error: turned-away
+  status: completed
+  output: { outcome: refused }
   deviceCommands: []
   released: true

@@ -5,7 +5,7 @@ mod instance_status;
 mod register_entry;
 
 pub use instance_status::InstanceStatus;
-pub use register_entry::{ChangedValue, EntryChange, RegisterEntry, Run, Stay};
+pub use register_entry::{ChangedValue, EntryChange, Finding, RegisterEntry, Run, Stay};
 
 use serde::{Deserialize, Serialize};
 use spalla_shared::flow::plan::FlowKey;

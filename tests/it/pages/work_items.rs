@@ -130,7 +130,7 @@ impl Mill {
     async fn an_inspection_is_on_record(&self) {
         let (instance, page) = self
             .ask(json!({
-                "to": "role:operator", "title": "Unload", "checks": ["Seal intact", "No pests"],
+                "to": "role:operator", "title": "Unload", "checks": ["Seal intact", "No pests"], "continueIfNotOk": true,
                 "show": [{ "name": "gross", "title": "Weight in", "type": "number", "unit": "kg", "value": 380 }],
                 "ask": [{ "name": "warmth", "title": "Temperature", "type": "number", "unit": "°C", "required": true }],
             }))

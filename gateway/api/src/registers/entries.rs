@@ -141,7 +141,7 @@ pub struct EntryRow {
     pub closed_at: Option<Time>,
     /// From when its time began to run, until it was closed.
     pub duration_ms: Option<u64>,
-    /// Of a closed entry: `completed`, `faulted` or `cancelled`.
+    /// Of a closed entry: `completed`, `refused`, `faulted` or `cancelled`.
     pub outcome: Option<String>,
     /// Grows with each change.
     pub revision: u32,
@@ -181,11 +181,20 @@ pub struct StageStay {
 pub struct EntryChangeRow {
     pub at: Time,
     pub by: String,
-    /// As in the request.
+    /// As in the request, or `comment` or `not-ok` for the answer to a work item.
     pub action: String,
     pub reason: String,
     pub stage: Option<String>,
     pub values: Vec<ChangedValue>,
+    pub findings: Vec<EntryFinding>,
+}
+
+/// A check that is not ok.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct EntryFinding {
+    pub text: String,
+    /// As in a field of the type `photo`, or null.
+    pub photo: Value,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

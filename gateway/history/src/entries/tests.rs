@@ -31,6 +31,7 @@ fn entry(number: i64, carrier: &str) -> ClosedEntry {
         changes: Vec::new(),
         revision: 1,
         run: None,
+        is_refused: false,
         closed: Some((at.plus(50), InstanceStatus::Completed)),
     };
     (InstanceId::new(format!("e{number:03}")), Arc::new(entry))

@@ -124,11 +124,11 @@ impl Host for Subjects {
         orders::event_emitted(context.state, id, event);
     }
 
-    fn instance_ending(&self, context: &mut ApplyContext, id: &InstanceId, status: InstanceStatus) {
+    fn instance_ending(&self, context: &mut ApplyContext, id: &InstanceId, status: InstanceStatus, output: &Value) {
         functions::release_instance(context, id);
         visits::register::end_instance(context, id);
         orders::instance_ended(context, id);
-        registers::entries::close(context, id, status, &Actor::flow(id));
+        registers::entries::flow_ended(context, id, status, output);
     }
 
     fn instance_cancelled(&self, context: &mut ApplyContext, instance: &Instance) {

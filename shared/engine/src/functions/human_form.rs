@@ -15,7 +15,8 @@ pub(super) const LINES_MAX: usize = 256;
 /// `item`: without its form.
 pub(super) fn read(context: &ApplyContext, caller: &Caller, with: Arguments, item: &WorkItem) -> Result<Form, Problem> {
     let show = fields(context, caller, with, "show")?.into_iter().map(as_shown).collect();
-    let form = Form { show, ask: fields(context, caller, with, "ask")?, checks: checks(with)? };
+    let form =
+        Form { show, ask: fields(context, caller, with, "ask")?, checks: checks(with)?, continues_if_not_ok: with.flag("continueIfNotOk") };
     let has_checks = !form.checks.is_empty();
     let asks = !form.ask.is_empty();
     // Their refusals would tell a stranger which names exist.

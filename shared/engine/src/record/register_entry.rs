@@ -36,6 +36,9 @@ pub struct RegisterEntry {
     pub run: Option<Box<Run>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub closed: Option<(Timestamp, InstanceStatus)>,
+    /// Its flow has completed with `outcome: refused`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_refused: bool,
 }
 
 /// One time in a stage.
@@ -53,7 +56,7 @@ pub struct Stay {
     pub result: Option<Arc<str>>,
 }
 
-/// What a person has done with an entry, outside of its work items.
+/// A repair of an entry, or a remark in the answer to one of its work items.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct EntryChange {
     pub at: Timestamp,
@@ -62,6 +65,16 @@ pub struct EntryChange {
     pub reason: Arc<str>,
     pub stage: Option<Arc<str>>,
     pub values: Vec<ChangedValue>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub findings: Vec<Finding>,
+}
+
+/// A check that is not ok.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Finding {
+    pub text: Arc<str>,
+    /// Null if there is none.
+    pub photo: Value,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -102,6 +115,16 @@ impl RegisterEntry {
 
     pub fn closed_at(&self) -> Option<Timestamp> {
         self.closed.map(|(at, _)| at)
+    }
+
+    /// `None` while it is open.
+    pub fn outcome(&self) -> Option<&'static str> {
+        self.closed.map(|(_, status)| match status {
+            InstanceStatus::Faulted => "faulted",
+            InstanceStatus::Cancelled => "cancelled",
+            _ if self.is_refused => "refused",
+            _ => "completed",
+        })
     }
 
     /// Lists sort and filter by it.

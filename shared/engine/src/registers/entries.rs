@@ -71,6 +71,7 @@ pub(super) fn build(state: &State, register: &Register, site: Option<SiteId>, gi
         revision: 1,
         run: None,
         closed: None,
+        is_refused: false,
     };
     values::set(state, register, &mut entry, given)?;
     if entry.value(&register.key).is_null() {
@@ -138,11 +139,22 @@ pub(super) fn record_change(context: &mut ApplyContext, id: &InstanceId, change:
     let mut details = vec![("action", Value::String(change.action.clone())), ("reason", Value::String(change.reason.clone()))];
     details.extend(change.stage.clone().map(|stage| ("stage", Value::String(stage))));
     audit(context, id, &change.by, action, &change.values, details);
+    append_change(context, id, change);
+}
+
+pub(super) fn append_change(context: &mut ApplyContext, id: &InstanceId, change: EntryChange) {
     if let Some(entry) = context.state.entry_mut(id) {
         entry.changes.push(change);
         entry.changes.drain(..entry.changes.len().saturating_sub(CHANGES_MAX));
         entry.revision += 1;
     }
+}
+
+pub(crate) fn flow_ended(context: &mut ApplyContext, id: &InstanceId, status: InstanceStatus, output: &Value) {
+    if let Some(entry) = context.state.entry_mut(id) {
+        entry.is_refused = output.get("outcome").and_then(Value::as_str) == Some("refused");
+    }
+    close(context, id, status, &Actor::flow(id));
 }
 
 pub(crate) fn close(context: &mut ApplyContext, id: &InstanceId, outcome: InstanceStatus, by: &Actor) {

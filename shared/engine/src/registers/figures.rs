@@ -1,6 +1,5 @@
 //! Counts and times of entries. They are computed from the stored stages for each question, so there is no counter that can drift.
 
-use crate::record::InstanceStatus;
 use crate::state::register::RegisterEntry;
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;
@@ -41,7 +40,7 @@ impl Sample {
 impl Tally {
     /// An entry that was in a stage several times counts once there, with the sum of its times.
     pub fn add(&mut self, entry: &RegisterEntry, day: String, group: String, now: Timestamp) {
-        let is_completed = matches!(entry.closed, Some((_, InstanceStatus::Completed)));
+        let is_completed = entry.outcome() == Some("completed");
         self.open += usize::from(entry.closed.is_none());
         self.abandoned += usize::from(entry.closed.is_some() && !is_completed);
         let duration_ms = if is_completed { entry.duration_ms() } else { None };
@@ -52,7 +51,7 @@ impl Tally {
         let mut stages: BTreeMap<&Arc<str>, (Option<u64>, bool)> = BTreeMap::new();
         for (index, stay) in entry.stays.iter().enumerate() {
             // An entry that is given up has not finished its last stage.
-            let is_finished = is_completed || index + 1 < entry.stays.len();
+            let is_finished = is_completed || entry.is_refused || index + 1 < entry.stays.len();
             let stay_ms = if is_finished { stay.left_at.map(|left_at| left_at.since(stay.entered_at)) } else { None };
             let (total_ms, is_late) = stages.entry(&stay.stage).or_insert((Some(0), false));
             *total_ms = total_ms.zip(stay_ms).map(|(total, stay)| total + stay);

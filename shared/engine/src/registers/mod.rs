@@ -15,11 +15,12 @@ pub(crate) mod observations;
 pub mod personal_data;
 pub mod queries;
 pub(crate) mod questions;
+pub(crate) mod remarks;
 pub mod repair;
 mod reports;
 pub(crate) mod stages;
 mod values;
-mod waiting;
+pub(crate) mod waiting;
 
 pub use entries::OPEN_ENTRIES_MAX;
 pub use master_data::ROWS_MAX;

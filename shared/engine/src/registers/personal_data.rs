@@ -38,6 +38,9 @@ pub fn erase(register: Option<&Register>, entry: &mut RegisterEntry, erasure: &E
         }
         for change in &mut entry.changes {
             change.values.retain(|changed| personal.iter().all(|field| field.name != changed.field));
+            if change.by.as_str().starts_with(recipient::LINK) {
+                change.by = Actor::new(&*erasure.pseudonym);
+            }
         }
         // Whoever answers through a link is named by their address.
         for stay in &mut entry.stays {

@@ -3,7 +3,7 @@
 use super::values;
 use crate::core::local_time::AppliedTimeZone;
 use crate::core::permission;
-use crate::flows::interpreter::next_in_version;
+use crate::flows::interpreter::entrance;
 use crate::state::State;
 use crate::state::instance::{Frame, TaskList};
 use crate::state::register::{DeclaredRegisters, RegisterEntry};
@@ -82,7 +82,8 @@ impl State {
             let mut frames = instance.tokens.values().flat_map(|token| &token.frames);
             let position =
                 frames.find_map(|frame| if let Frame::List { list: TaskList::Root, index } = frame { Some(*index) } else { None });
-            let Some(next) = position.and_then(|position| next_in_version(old, position as usize, &Then::Continue, new)) else { continue };
+            let mut ahead = position.map_or(old.root.len(), |position| position as usize)..old.root.len();
+            let Some(next) = ahead.find_map(|position| entrance(old, position, &Then::Continue, new)) else { continue };
             let known: BTreeSet<&Arc<str>> = old.tasks.iter().map(|task| &task.name).collect();
             let mut ahead = new.root.iter().skip(next).filter_map(|task| new.task(*task));
             before += usize::from(ahead.any(|task| !known.contains(&task.name)));

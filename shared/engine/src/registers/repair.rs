@@ -79,6 +79,7 @@ pub(super) fn handle(
         reason: reason.clone(),
         stage: entry.current_stay().map(|stay| stay.stage.clone()),
         values: Vec::new(),
+        findings: Vec::new(),
     };
     match action {
         EntryAction::Correct { values } => {
@@ -143,7 +144,7 @@ fn check_correction(
     }
 }
 
-/// Whoever has approved, or is looking at, a value that has changed is asked again.
+/// Whoever has approved a value that has changed is asked again. So is a work item that shows it, or whose text or recipient comes from it.
 fn ask_again(interpreter: &mut Interpreter, register: &Register, id: &InstanceId, changed: &[ChangedValue]) {
     let state = &*interpreter.context.state;
     let Some((entry, plan)) = state.entries.by_id.get(id).zip(plan_of(state, id)) else { return };
@@ -159,12 +160,20 @@ fn ask_again(interpreter: &mut Interpreter, register: &Register, id: &InstanceId
     let shows_old_value = |wait: &&Waiting| match wait.task.function_call() {
         Some((function @ ("human.approval" | "human.task"), with)) if wait.awaited_function().is_some() => {
             let covered = stages::covered_fields(register, entry, function, with).unwrap_or_default();
-            covered.iter().map(|field| &**field).chain(stages::named_fields(with, "show")).any(is_changed)
+            let is_shown = covered.iter().map(|field| &**field).chain(stages::named_fields(with, "show")).any(is_changed);
+            is_shown || fields_read_by(&wait.task.definition).iter().any(|field| is_changed(field))
         }
         _ => false,
     };
     let tokens: Vec<u32> = waiting::tasks(state, id).iter().filter(shows_old_value).map(|wait| wait.number).collect();
     tokens.into_iter().for_each(|token| interpreter.restart_task(id, token));
+}
+
+/// The names after `$entry.` in the arguments of a task.
+fn fields_read_by(definition: &Value) -> Vec<String> {
+    let arguments = definition.get("with").map(Value::to_json).unwrap_or_default();
+    let name = |rest: &str| rest.chars().take_while(|letter| letter.is_alphanumeric() || *letter == '_').collect();
+    arguments.split("$entry.").skip(1).map(name).collect()
 }
 
 /// Approvals from that task on no longer count, and neither does the access that was given after them.

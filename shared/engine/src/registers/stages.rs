@@ -56,11 +56,7 @@ pub(crate) fn task_completed(context: &mut ApplyContext, id: &InstanceId, task: 
     let by = output.get("by").and_then(Value::as_str).map_or_else(|| Actor::flow(id), Actor::new);
     let given = match function {
         MEASURE => Value::object(with.literal_field("save").and_then(Value::as_str).zip(output.get("value").cloned())),
-        "human.task" | "human.approval" => {
-            let answers = output.get("answers").and_then(Value::as_object).into_iter().flat_map(|answers| answers.iter());
-            let known = answers.filter(|(name, value)| register.field(name).is_some() && !value.is_null());
-            Value::object(known.map(|(name, value)| (name, value.clone())))
-        }
+        "human.task" | "human.approval" => answers_for_fields(&register, output.get("answers").unwrap_or(&Value::Null)),
         _ => return Ok(()),
     };
     entries::save(context, id, &given, &by).map_err(|rejection| Problem::standard("validation", 400, &*rejection.message))?;
@@ -79,6 +75,12 @@ pub(crate) fn task_completed(context: &mut ApplyContext, id: &InstanceId, task: 
         run.approved.entry(top).or_default().extend(covered);
     }
     Ok(())
+}
+
+pub(super) fn answers_for_fields(register: &Register, answers: &Value) -> Value {
+    let answers = answers.as_object().into_iter().flat_map(|answers| answers.iter());
+    let known = answers.filter(|(name, value)| register.field(name).is_some() && !value.is_null());
+    Value::object(known.map(|(name, value)| (name, value.clone())))
 }
 
 /// The fields that an approval or a signature is about: those that it shows. An approval that shows none is about all that have a value.

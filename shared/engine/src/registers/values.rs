@@ -39,7 +39,7 @@ pub(super) fn set(state: &State, register: &Register, entry: &mut RegisterEntry,
         }
         put(entry, field, value);
     }
-    compute_formulas(register, entry);
+    compute_formulas(register, entry, &before);
     if entry.values.size() > VALUES_SIZE_MAX {
         return Err(format!("the values are larger than {VALUES_SIZE_MAX} bytes; put long texts into a field of the type `file`"));
     }
@@ -66,13 +66,17 @@ pub(super) fn put(entry: &mut RegisterEntry, field: &Field, value: Value) {
     }
 }
 
-/// In the order of the fields. A formula that fails, as one does while its inputs are empty, leaves its field empty.
-fn compute_formulas(register: &Register, entry: &mut RegisterEntry) {
+/// In the order of the fields. A formula that fails, as one does while its inputs are empty, leaves its field empty. A value changes only
+/// with the fields that it is computed from: somebody may have signed it before the formula was changed.
+fn compute_formulas(register: &Register, entry: &mut RegisterEntry, before: &Value) {
     let mut budget = EntryBudget::new();
     for field in &register.fields {
-        let Some(formula) = field.formula.as_deref() else { continue };
-        let result = Expression::parse(formula).ok().and_then(|formula| budget.evaluate(&formula, &entry.values, &[]).ok());
-        put(entry, field, result.and_then(|result| field.parse(&result, &Locale::plain()).ok()).unwrap_or_default());
+        let Some(formula) = field.formula.as_deref().and_then(|formula| Expression::parse(formula).ok()) else { continue };
+        let mut compute = |values: &Value| field.parse(&budget.evaluate(&formula, values, &[]).ok()?, &Locale::plain()).ok();
+        let result = compute(&entry.values);
+        if entry.value(&field.name).is_null() || result != compute(before) {
+            put(entry, field, result.unwrap_or_default());
+        }
     }
 }
 

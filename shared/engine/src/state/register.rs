@@ -1,7 +1,7 @@
 //! Registers and their open entries. A closed entry leaves the state in a record for the history.
 
 use super::shared_map::SharedMap;
-pub use crate::record::{ChangedValue, EntryChange, RegisterEntry, Run, Stay};
+pub use crate::record::{ChangedValue, EntryChange, Finding, RegisterEntry, Run, Stay};
 use serde::{Deserialize, Serialize};
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{DeviceId, InstanceId, SiteId, WorkItemId};

@@ -49,6 +49,8 @@ pub struct Form {
     pub show: Vec<FormField>,
     pub ask: Vec<FormField>,
     pub checks: Vec<Check>,
+    /// The flow reads the answers to the checks. Otherwise one that is not ok stops it.
+    pub continues_if_not_ok: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -170,7 +170,7 @@ fn a_second_signature_needs_a_second_person_who_also_gets_it() {
 
 #[test]
 fn checks_and_fields_are_data_for_the_flow_and_the_record() {
-    let with = r#"{"to":"role:stores","title":"Unload","checks":[{"text":"Seal intact","photo":true},"No pests"],
+    let with = r#"{"to":"role:stores","title":"Unload","continueIfNotOk":true,"checks":[{"text":"Seal intact","photo":true},"No pests"],
         "show":[{"name":"gross","type":"number","value":"heavy"}],
         "ask":[{"name":"warmth","title":"Temperature","type":"number","unit":"°C","required":true}]}"#;
     let (mut harness, id) = start("task", with);
@@ -219,8 +219,7 @@ fn an_approval_needs_its_fields_unless_it_is_rejected() {
     act(&mut start("approval", with).0, "anna", choose("reject", "null")).unwrap();
 }
 
-const WATCH: &str =
-    r#"{"to":"role:stores","title":"Fire watch","checks":["No smoke"],"every":"PT30M","until":"PT100M","escalate":["role:lead"]}"#;
+const WATCH: &str = r#"{"to":"role:stores","title":"Fire watch","checks":["No smoke"],"continueIfNotOk":true,"every":"PT30M","until":"PT100M","escalate":["role:lead"]}"#;
 
 #[test]
 fn a_missed_round_escalates_and_the_next_one_starts_afresh() {

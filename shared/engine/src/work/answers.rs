@@ -10,6 +10,7 @@ use crate::core::trace;
 use crate::core::work_items::{check_comment, close, drop_lapsed_votes, is_assigned, may_act};
 use crate::emergencies::all_clear;
 use crate::flows::policy;
+use crate::registers::remarks;
 use crate::state::approval::Via;
 use crate::state::work_item::{Vote, WorkItem, WorkItemKind};
 use spalla_shared::audit::{AuditAction, WorkItemData};
@@ -175,6 +176,7 @@ fn choose(context: &mut ApplyContext, id: &WorkItemId, vote: Vote, quorum: usize
     let answers = (!item.form.ask.is_empty()).then(|| filled.answers.clone());
     let decision = WorkItemData { choice: Some(vote.choice.clone()), answers: answers.clone(), ..WorkItemData::default() };
     record_completion(context, &item, (&vote.by, vote.via), filled, decision);
+    remarks::add(context, &item.owner, &vote.by, vote.comment.as_ref(), Vec::new(), &filled.answers);
     let mut output = vote.to_value();
     if let Value::Object(fields) = &mut output {
         let votes = (quorum > 1).then(|| ("votes", Value::array(votes)));
@@ -188,7 +190,8 @@ fn choose(context: &mut ApplyContext, id: &WorkItemId, vote: Vote, quorum: usize
 
 fn complete(context: &mut ApplyContext, id: &WorkItemId, (by, via): (&Actor, Via), filled: &Filled, comment: Option<&Arc<str>>) -> Reply {
     let Some(item) = close(context, id) else { return Ok(Accepted::Applied) };
-    let comment = comment.cloned().map_or(Value::Null, Value::String);
+    let remark = comment.cloned();
+    let comment = remark.clone().map_or(Value::Null, Value::String);
     let mut output = vec![
         ("done", Value::Bool(true)),
         ("answers", filled.answers.clone()),
@@ -198,15 +201,17 @@ fn complete(context: &mut ApplyContext, id: &WorkItemId, (by, via): (&Actor, Via
     ];
     let record = WorkItemData { answers: Some(filled.answers.clone()), comment: Some(comment), ..WorkItemData::default() };
     record_completion(context, &item, (by, via), filled, record);
+    remarks::add(context, &item.owner, by, remark.as_ref(), filled.findings(), &filled.answers);
     trace::record_answer(context, &item.owner, by, "done", via.field());
     let not_ok = filled.not_ok();
-    if !item.form.checks.is_empty() {
-        output.extend(filled.verdict());
-    } else if !not_ok.is_empty() {
-        // A flow with a `checklist` takes a completed task to mean that all is well.
+    if !not_ok.is_empty() && !item.form.continues_if_not_ok {
+        // The flow takes a completed task to mean that all is well.
         let detail = format!("not ok: {}; put that right and retry the task, or cancel the instance", not_ok.join(", "));
         context.wake(item.owner, Err(Problem::spalla("not-ok", 409, detail)));
         return Ok(Accepted::Applied);
+    }
+    if !item.form.checks.is_empty() {
+        output.extend(filled.verdict());
     }
     rounds::continue_after(context, item, output, not_ok.is_empty());
     Ok(Accepted::Applied)

@@ -3,6 +3,7 @@
 use crate::Rejection;
 use crate::command::Answer;
 use crate::legacy::Rules;
+use crate::state::register::Finding;
 use crate::state::work_item::{Check, WorkItem, WorkItemKind};
 use spalla_shared::audit::WorkItemData;
 use spalla_shared::event::DATA_SIZE_MAX;
@@ -55,6 +56,11 @@ impl Filled {
     /// The texts of the lines that are not ok.
     pub fn not_ok(&self) -> Vec<Arc<str>> {
         self.lines.iter().filter(|line| line.answer == NOT_OK).map(|line| line.text.clone()).collect()
+    }
+
+    pub fn findings(&self) -> Vec<Finding> {
+        let not_ok = self.lines.iter().filter(|line| line.answer == NOT_OK);
+        not_ok.map(|line| Finding { text: line.text.clone(), photo: line.photo.clone() }).collect()
     }
 
     /// The keys about `checks` in the output of a task.

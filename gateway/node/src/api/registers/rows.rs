@@ -2,7 +2,7 @@
 
 use super::selection::{self, Found};
 use crate::api::App;
-use spalla_api::registers::entries::{ChangedValue, EntryChangeRow, EntryRow, StageStay};
+use spalla_api::registers::entries::{ChangedValue, EntryChangeRow, EntryFinding, EntryRow, StageStay};
 use spalla_engine::State;
 use spalla_engine::state::register::{EntryChange, RegisterEntry, Stay};
 use spalla_shared::field::{Field, FieldType, Locale};
@@ -49,7 +49,7 @@ impl Rows {
             opened_at: entry.opened_at.into(),
             closed_at: entry.closed_at().map(Into::into),
             duration_ms: entry.duration_ms(),
-            outcome: entry.closed.and_then(|(_, outcome)| serde_json::json!(outcome).as_str().map(str::to_owned)),
+            outcome: entry.outcome().map(str::to_owned),
             revision: entry.revision,
         }
     }
@@ -99,6 +99,11 @@ impl Rows {
             reason: change.reason.to_string(),
             stage: change.stage.as_deref().map(str::to_owned),
             values: values.collect(),
+            findings: change
+                .findings
+                .iter()
+                .map(|found| EntryFinding { text: found.text.to_string(), photo: (&found.photo).into() })
+                .collect(),
         }
     }
 

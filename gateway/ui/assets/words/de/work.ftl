@@ -26,7 +26,7 @@ approval-answered = Das ist beantwortet
 approval-approved = Freigegeben
 approval-declined = Abgelehnt
 approval-withdrawn = Das hat sich erledigt
-approval-withdrawn-help = Jemand anderes hat geantwortet, oder der Gast ist gegangen. Sie können diese Seite schließen.
+approval-withdrawn-help = Jemand anderes hat geantwortet, oder die Frage ist nicht mehr offen. Sie können diese Seite schließen.
 
 # Due times, checks and duty
 work-on-duty = { $role } im Dienst

@@ -26,7 +26,7 @@ approval-answered = This has already been answered
 approval-approved = Approved
 approval-declined = Declined
 approval-withdrawn = This is no longer needed
-approval-withdrawn-help = The question was answered by somebody else, or the visitor has left. You can close this page.
+approval-withdrawn-help = The question was answered by somebody else, or is no longer open. You can close this page.
 
 # Due times, checks and duty
 work-on-duty = { $role } on duty

@@ -33,10 +33,10 @@ impl Deployable for Register {
     fn check(&self, after: &AfterDeploy) -> Result<(), String> {
         for field in &self.fields {
             if let Some(known) = Self::find(after.state, &self.name).and_then(|known| known.field(&field.name))
-                && known.kind != field.kind
+                && (known.kind != field.kind || (known.unit.is_some() && known.unit != field.unit))
             {
-                let kind = known.kind.as_str();
-                return Err(format!("entries may have values of the type {kind} in `{}`; give the new field another name", field.name));
+                let meaning = known.unit.as_ref().map_or_else(|| format!("type {}", known.kind.as_str()), |unit| format!("unit {unit}"));
+                return Err(format!("entries may have values of the {meaning} in `{}`; give the new field another name", field.name));
             }
             field.register.iter().try_for_each(|other| check_declared::<Self>(after, "register", other))?;
         }

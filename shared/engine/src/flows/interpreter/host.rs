@@ -32,7 +32,7 @@ pub(crate) trait Host {
     fn instance_started(&self, context: &mut ApplyContext, id: &InstanceId);
     fn event_emitted(&self, context: &mut ApplyContext, id: &InstanceId, event: &Event);
     /// The tasks of the instance have ended, whatever its status is. It is still in the state.
-    fn instance_ending(&self, context: &mut ApplyContext, id: &InstanceId, status: InstanceStatus);
+    fn instance_ending(&self, context: &mut ApplyContext, id: &InstanceId, status: InstanceStatus, output: &Value);
     /// The instance has left the state, and its caller has the result.
     fn instance_cancelled(&self, context: &mut ApplyContext, instance: &Instance);
 

@@ -274,7 +274,7 @@ impl Interpreter<'_, '_> {
                 self.end_frames(&mut cursor, 0, "cancelled", &Value::Null);
             }
         }
-        self.host.instance_ending(self.context, id, status);
+        self.host.instance_ending(self.context, id, status, &output);
         let Some(instance) = self.context.state.instances.remove(id) else { return };
         self.context.state.index.remove_instance(&instance);
         if let Some(timeout) = &instance.timeout {

@@ -24,7 +24,7 @@ mod unwind;
 pub(crate) use evaluate::check_size;
 pub(crate) use host::Host;
 pub(crate) use instance_lifecycle::NewInstance;
-pub(crate) use new_version::next_in_version;
+pub(crate) use new_version::entrance;
 pub(crate) use task::start_problem;
 
 use crate::core::context::ApplyContext;

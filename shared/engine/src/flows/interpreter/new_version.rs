@@ -1,5 +1,5 @@
-//! An entry takes the current flow of its register when it enters a stage: a new version, or a copy with another name. Its state is its
-//! fields, so only its position has to be found again, by the names of the top-level tasks.
+//! An entry takes the current flow of its register when it comes to a stage or an added step: a new version, or a copy with another
+//! name. Its state is its fields, so only its position has to be found again, by the names of the top-level tasks.
 
 use super::{Cursor, Interpreter};
 use crate::state::instance::{Frame, TaskList};
@@ -24,9 +24,8 @@ impl Interpreter<'_, '_> {
         if is_in_doubt || !state.missing_settings(&new.key, site.as_ref()).is_empty() {
             return None;
         }
-        let position = next_in_version(&old, *index as usize, then, &new)?;
+        let position = entrance(&old, *index as usize, then, &new)?;
         let task = *new.root.get(position)?;
-        Stage::of(new.task(task)?)?;
 
         let instance = self.instance_mut(&cursor.id)?;
         instance.flow = new.key.clone();
@@ -49,8 +48,17 @@ impl Interpreter<'_, '_> {
     }
 }
 
+/// Where an entry enters `new` after the top-level task that is at `position` in `old`. Within a stage, tasks pass results to each other,
+/// so only an added task is entered there.
+pub(crate) fn entrance(old: &Plan, position: usize, then: &Then, new: &Plan) -> Option<usize> {
+    let next = next_in_version(old, position, then, new)?;
+    let task = new.task(*new.root.get(next)?)?;
+    let is_added = old.tasks.iter().all(|known| known.name != task.name);
+    (is_added || Stage::of(task).is_some()).then_some(next)
+}
+
 /// The position in `new` of what follows the top-level task that is at `position` in `old`, and has ended with `then`.
-pub(crate) fn next_in_version(old: &Plan, position: usize, then: &Then, new: &Plan) -> Option<usize> {
+fn next_in_version(old: &Plan, position: usize, then: &Then, new: &Plan) -> Option<usize> {
     let find = |task: TaskId| {
         let name = &old.task(task)?.name;
         new.root.iter().position(|task| new.task(*task).is_some_and(|task| task.name == *name))
@@ -58,10 +66,11 @@ pub(crate) fn next_in_version(old: &Plan, position: usize, then: &Then, new: &Pl
     match then {
         Then::Task(target) => find(*target),
         Then::Continue => {
-            let position = find(*old.root.get(position)?)?;
-            // The new version may leave that task in another way.
-            let task = new.task(*new.root.get(position)?)?;
-            (task.then == Then::Continue).then_some(position + 1)
+            let known = find(*old.root.get(position)?)?;
+            let task = new.task(*new.root.get(known)?)?;
+            // A task that was skipped has not followed its `then`. One that has run may be left in another way by the new version.
+            let was_skipped = old.task(*old.root.get(position)?)?.then != Then::Continue;
+            (was_skipped || task.then == Then::Continue).then_some(known + 1)
         }
         Then::Exit | Then::End => None,
     }

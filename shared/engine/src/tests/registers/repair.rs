@@ -1,5 +1,5 @@
 use super::*;
-use crate::command::OperatorAction;
+use crate::command::{Answer, OperatorAction};
 use crate::record::InstanceStatus;
 use crate::registers::repair::{Obstacle, obstacle};
 
@@ -125,4 +125,38 @@ fn a_booking_follows_its_corrected_period_or_refuses_it() {
     yard.correct(&second, &slot_of_first).unwrap();
     let late = yard.book("C 3", 300);
     assert!(yard.state.problem_of_entry(&late).is_some(), "the moved booking holds its new period");
+}
+
+#[test]
+fn a_correction_replaces_the_work_item_whose_recipient_came_from_it() {
+    let mut yard = yard(&["sign: { call: human.task, with: { to: '${ \"link:\" + $entry.driver }', title: Sign } }"]);
+    let id = yard.start(r#"{"plate": "A 1", "driver": "dun@onw.test"}"#);
+    let items = |yard: &Harness| yard.state.work_items.values().map(|item| (item.id.clone(), item.to.to_string())).collect::<Vec<_>>();
+    let first = items(&yard);
+    yard.correct(&id, r#"{"order": "P1"}"#).unwrap();
+    assert_eq!(items(&yard), first);
+    yard.correct(&id, r#"{"driver": "dun@own.test"}"#).unwrap();
+    assert!(matches!(&items(&yard)[..], [(item, to)] if *item != first[0].0 && to == "link:dun@own.test"), "{:?}", items(&yard));
+}
+
+#[test]
+fn a_check_that_is_not_ok_is_on_the_entry_and_stops_it_unless_the_flow_goes_on_by_itself() {
+    for (lines, stops) in
+        [("checks: [ Gas off ]", true), ("checklist: [ Gas off ]", true), ("checks: [ Gas off ], continueIfNotOk: true", false)]
+    {
+        let check = format!("check: {{ call: human.task, with: {{ to: 'role:stores', title: Check, ask: [ gross ], {lines} }} }}");
+        let mut yard = yard(&[&check, &step("Lift")]);
+        let id = yard.start(r#"{"plate": "A 1"}"#);
+        let answer = Answer {
+            answers: json(r#"{"gross": 7}"#),
+            checks: json(r#"["not-ok"]"#),
+            comment: Some("It leaks".into()),
+            ..Answer::default()
+        };
+        yard.answer_item("Check", answer.into());
+        assert_eq!(yard.state.problem_of_entry(&id).is_some(), stops, "{lines}");
+        let entry = yard.entry(&id);
+        assert_eq!((&*entry.changes[0].reason, &*entry.changes[0].findings[0].text), ("It leaks", "Gas off"), "{lines}");
+        assert_eq!(entry.value("gross").as_f64(), Some(7.0), "{lines}");
+    }
 }

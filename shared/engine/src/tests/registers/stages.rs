@@ -61,6 +61,48 @@ fn running_entries_take_a_new_version_at_their_next_stage() {
 }
 
 #[test]
+fn an_added_step_runs_for_each_entry_that_was_counted_wherever_it_is_added() {
+    let tasks = [
+        step("One"),
+        "stop: { if: $entry.order == \"none\", set: { outcome: refused }, then: end }".to_owned(),
+        "note: { set: { noted: true } }".to_owned(),
+        step("Two"),
+    ];
+    let plain = "Added: { call: human.task, with: { to: 'role:stores', title: Added } }".to_owned();
+    for added in [step("Added"), plain] {
+        for position in 1..tasks.len() {
+            let mut tasks: Vec<&str> = tasks.iter().map(String::as_str).collect();
+            let mut yard = yard(&tasks);
+            yard.start(r#"{"plate": "A 1"}"#);
+            tasks.insert(position, &added);
+            let mut yard = Harness { at: yard.at, ..Harness::of(yard.state, &[&flow(2, &tasks)]) };
+            assert_eq!(yard.state.entries_before_new_steps(yard.state.flow_of_register("van").unwrap()), (1, 1));
+            yard.complete("One", "{}");
+            assert_eq!(yard.titles(), ["Added"], "{added} at {position}");
+        }
+    }
+}
+
+#[test]
+fn an_entry_whose_flow_ends_as_refused_is_not_completed() {
+    let mut yard = yard(&["stop: { if: $entry.order == \"none\", set: { outcome: refused }, then: end }"]);
+    let ids = ["none", "P1"].map(|order| yard.start(&format!(r#"{{"plate": "A 1", "order": "{order}"}}"#)));
+    assert_eq!(ids.map(|id| yard.entry(&id).outcome()), [Some("refused"), Some("completed")]);
+}
+
+#[test]
+fn a_changed_formula_changes_a_value_only_with_the_fields_that_it_reads() {
+    let mut yard = yard(&[&step("One")]);
+    let id = yard.start(r#"{"plate": "A 1", "gross": 10, "tare": 4}"#);
+    let van = Arc::make_mut(yard.state.registers.get_mut("van").unwrap());
+    van.fields.iter_mut().find(|field| &*field.name == "net").unwrap().formula = Some(".gross * 2".into());
+    yard.correct(&id, r#"{"order": "P1"}"#).unwrap();
+    assert_eq!(yard.entry(&id).value("net").as_f64(), Some(6.0));
+    yard.correct(&id, r#"{"gross": 20}"#).unwrap();
+    assert_eq!(yard.entry(&id).value("net").as_f64(), Some(40.0));
+}
+
+#[test]
 fn running_entries_take_a_copy_of_their_flow_as_a_new_version() {
     let steps = ["One", "Two"].map(step);
     let mut yard = yard(&[&steps[0], &steps[1]]);
