@@ -6,6 +6,7 @@ use crate::core::permission;
 use crate::state::effect::{Effect, Executor};
 use crate::state::pool::PoolState;
 use crate::state::work_item::WorkItem;
+use spalla_shared::flow::plan::ARRIVAL;
 use spalla_shared::id::{NodeId, WorkItemId};
 use spalla_shared::recipient;
 use spalla_shared::resource::Person;
@@ -54,7 +55,9 @@ pub fn unreleased_resources(state: &State) -> Vec<String> {
     };
     // Those about doors belong to their mode, which outlasts its flow.
     let is_about_doors = |id: &&WorkItemId| state.door_modes.tasks.values().any(|task| task.item == **id);
-    add(state.work_items.keys().filter(|id| !is_about_doors(id)).count(), "open work items");
+    // So does the question about an arrival, which can start a new entry.
+    let is_about_arrival = |id: &&WorkItemId| state.entries.questions.get(*id).is_some_and(|question| &*question.function == ARRIVAL);
+    add(state.work_items.keys().filter(|id| !is_about_doors(id) && !is_about_arrival(id)).count(), "open work items");
     add(state.grants.len(), "grants");
     add(state.credentials.values().filter(|credential| credential.revoked_at.is_none()).count(), "credentials that are not revoked");
     add(held_units(state).values().map(Vec::len).sum(), "allocated units");

@@ -1,7 +1,7 @@
 //! Opens, changes and closes entries.
 
 use super::reports::{announce, audit};
-use super::{clock, values};
+use super::{clock, questions, values};
 use crate::Rejection;
 use crate::core::attachments;
 use crate::core::context::ApplyContext;
@@ -162,6 +162,7 @@ pub(crate) fn close(context: &mut ApplyContext, id: &InstanceId, outcome: Instan
         return;
     }
     clock::stop(context, id);
+    questions::entry_closed(context, id);
     audit(context, id, by, AuditAction::EntryClosed, &[], vec![("outcome", Value::from(&serde_json::json!(outcome)))]);
     announce(context, id, "closed");
     context.state.entries.last_measured.retain(|_, (_, at)| context.now.since(*at) < crate::state::register::LEAVING_TIME_MS);

@@ -92,14 +92,30 @@ pub(super) fn deliver(context: &mut ApplyContext, id: &InstanceId, task: &str, o
 
 /// A question about the same thing has its answer now. In the others, this entry could only be chosen by mistake.
 fn withdraw_answered(context: &mut ApplyContext, id: &InstanceId, observed: &Question) {
+    let of_device = |open: &Question| open.device == observed.device;
+    let is_answered = |open: &Question| of_device(open) && open.seen.is_some() && open.seen == observed.seen;
+    remove_choice(context, id, of_device, is_answered);
+}
+
+pub(super) fn entry_closed(context: &mut ApplyContext, id: &InstanceId) {
+    remove_choice(context, id, |_| true, |_| false);
+}
+
+/// A question about a measurement ends with its last entry. An arrival can still start a new one.
+fn remove_choice(
+    context: &mut ApplyContext,
+    id: &InstanceId,
+    is_affected: impl Fn(&Question) -> bool,
+    is_answered: impl Fn(&Question) -> bool,
+) {
     let mut settled = Vec::new();
-    for (item, open) in context.state.entries.questions.iter_mut().filter(|(_, open)| open.device == observed.device) {
+    for (item, open) in context.state.entries.questions.iter_mut().filter(|(_, open)| is_affected(open)) {
         let label = open.choices.iter().find(|(_, entry, _)| entry == id).map(|(label, ..)| label.clone());
         open.choices.retain(|(_, entry, _)| entry != id);
         if let Some(WorkItemKind::Approval { choices, .. }) = context.state.work_items.get_mut(item).map(|item| &mut item.kind) {
             choices.retain(|choice| Some(choice) != label.as_ref());
         }
-        if (open.seen.is_some() && open.seen == observed.seen) || (open.choices.is_empty() && &*open.function != ARRIVAL) {
+        if is_answered(open) || (open.choices.is_empty() && &*open.function != ARRIVAL) {
             settled.push(item.clone());
         }
     }
