@@ -177,6 +177,16 @@ async fn row(app: &App, principal: &Principal, sight: &Sight, stored: &InstanceR
         result: step.result.filter(|_| sees_data),
         comment: step.comment.filter(|_| sees_data),
     });
+    let input = match document {
+        Some(document) if sees_data => facts(&mesh, document, &stored.input),
+        _ => Vec::new(),
+    };
+    let key_of_entry = || {
+        let register = mesh.declared_registers().get(&plan?.process.as_ref()?.register)?;
+        let title = register.field(&register.key)?.label().to_owned();
+        Some(RequestFact { title, value: json!(stored.business_key.as_deref()?), is_subject: true })
+    };
+    let input = if input.is_empty() && sees_data { Vec::from_iter(key_of_entry()) } else { input };
     Ok(Some(RequestRow {
         id: stored.id.clone(),
         flow: key.full_name(),
@@ -192,7 +202,7 @@ async fn row(app: &App, principal: &Principal, sight: &Sight, stored: &InstanceR
         work_item: running.and_then(|running| running.own_item),
         next,
         outcome: outcome.filter(|_| sees_data).map(str::to_owned),
-        input: document.filter(|_| sees_data).map(|document| facts(&mesh, document, &stored.input)).unwrap_or_default(),
+        input,
     }))
 }
 
