@@ -99,6 +99,9 @@ do:
       with:
         to: ${ "role:" + $context.review }
         question: '${ "Release the goods of " + $context.title + " after its excursion? Outcome: " + $context.outcome }'
+        show:
+          - { name: since, type: time, title: Start of the excursion, value: '${ $context.since }' }
+          - { name: readings, title: 'Readings, or silent sensors', value: '${ $context.text }' }
         choices: [ release, reject ]
         data: '${ $context | { monitor, since, readings: .text } }'
       export: { as: '$context + { goods: .choice }' }
