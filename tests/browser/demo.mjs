@@ -194,11 +194,11 @@ export async function persist(what, act, hasWorked) {
 }
 
 // Waits until `check` returns something.
-export async function until(what, check, time = 30_000) {
+export async function until(what, check, time = 30_000, pause = 200) {
   for (const end = Date.now() + time; Date.now() < end; ) {
     const found = await check().catch(() => null);
     if (found) return found;
-    await new Promise((resolve) => setTimeout(resolve, 200));
+    await new Promise((resolve) => setTimeout(resolve, pause));
   }
   throw new Error(`not within ${time / 1000} s: ${what}`);
 }

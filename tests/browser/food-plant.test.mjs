@@ -1,55 +1,21 @@
-// A food plant with a gate, a weighbridge and four docks, and its office elsewhere. Its processes are ready flows, set up in the pages.
+// The lorries of a food plant, with all that goes wrong between the gate and the goods receipt. The process is a ready flow, set up in the pages.
 
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
-import { Company, PHONE, rollCall } from "./company/company.mjs";
-import { addTwilio, twilioService } from "./company/desk.mjs";
-import { addConnection, erpNext, zammad } from "./company/erp.mjs";
-import { addPool, addRole, board, enter, openWork, send, setOwner, useFlow, values } from "./company/processes.mjs";
-import { CAMERA, SCALE, WAY_IN, WAY_OUT, Yard, ZONE } from "./company/yard.mjs";
-import { until } from "./demo.mjs";
+import { Plant } from "./company/plant.mjs";
+import { board, enter, openWork, send, values } from "./company/processes.mjs";
+import { WAY_OUT } from "./company/yard.mjs";
 
-// Sam works in the stores, with a phone; Gus is the guard; Mia manages the plant.
-let company, erp, helpdesk, twilio, yard, sam, gus, mia;
+const plant = new Plant();
+let company, erp, helpdesk, yard, sam, gus, mia;
 
 before(async () => {
-  [erp, helpdesk, twilio] = await Promise.all([erpNext(), zammad(), twilioService()]);
-  company = await Company.start("mill", ["office", "plant"], {}, "\n[http_calls]\nallow_local = true\n");
-  const olive = company.operator;
-  await company.describe("office", { title: "Office", zone: ZONE, address: "Marktplatz 2\n80331 München" });
-  await company.describe("plant", { title: "Plant", zone: ZONE, address: "Mühlweg 9\n84453 Mühldorf" });
-  await addRole(olive, "Stores", ["view", "start", "approve"]);
-  await addRole(olive, "Manager", ["view", "approve"]);
-  sam = await company.hire("plant", "Sam Stone", "sam@mill.example", "stores", PHONE);
-  gus = await company.hire("plant", "Gus Gerber", "gus@mill.example", "guard");
-  mia = await company.hire("plant", "Mia Maurer", "mia@mill.example", "manager");
-  await company.addDevice(CAMERA, "Camera at the gate", "plate-camera");
-  await company.addDevice(SCALE, "Weighbridge", "weighbridge");
-  await company.addDevice(WAY_IN, "Entrance", "parking-barrier");
-  await company.addDevice(WAY_OUT, "Exit", "parking-barrier");
-  await addPool(olive, "Docks", "plant", "D1", 4);
-  await addTwilio(olive, company.sites.office.url, twilio);
-  await addConnection(olive, "erpnext", "erpnext", { url: erp.url });
-  await addConnection(olive, "zammad", "helpdesk", { url: helpdesk.url, customer: "stores@mill.example" });
-  await useFlow(olive, "lorry", "plant", {
-    camera: CAMERA, entry_barrier: WAY_IN, exit_barrier: WAY_OUT, scale: SCALE, docks: "docks", erp: "erpnext", tickets: "helpdesk", stores_staff: "stores", managers: "manager",
-  });
-  await setOwner(olive, "Lorries", "stores");
+  await plant.start("mill", ["office", "plant"]);
+  ({ company, erp, helpdesk, yard, sam, gus, mia } = await plant.openYard());
   console.log(`set-up of the food plant: ${company.effort.clicks} clicks, ${company.effort.fields} fields`);
-  yard = new Yard({ company, erp, twilio, stores: sam, phone: await company.page("plant", PHONE) });
-  await sam.open("/registers");
-  await sam.shows("Lorries");
 });
-after(() => Promise.all([company, erp, helpdesk, twilio].map((part) => part?.stop())));
-afterEach(() => {
-  assert.deepEqual(company.problems.splice(0), []);
-  yard.assertBarriers();
-});
-
-async function assertRollCall(names) {
-  await until("the roll call", async () => String(await rollCall(gus, "plant")) === String(names)).catch(() => {});
-  assert.deepEqual(await rollCall(gus, "plant"), names);
-}
+after(() => plant.stop());
+afterEach(() => plant.assertNoProblems());
 
 test("a booked lorry goes from the gate to the goods receipt, and its driver is on the roll call in between", async () => {
   const lorry = yard.lorry("MÜ-L 305", "Dora Lang");
@@ -58,9 +24,9 @@ test("a booked lorry goes from the gate to the goods receipt, and its driver is 
   // A camera knows no dashes, and reads a plate for as long as it sees it.
   for (let time = 0; time < 3; time++) await lorry.isSeen("MÜL305");
   await lorry.reaches("At the gate");
-  await assertRollCall([]);
+  await plant.assertRollCall([]);
   await lorry.signsAndEnters();
-  await assertRollCall(["Dora Lang"]);
+  await plant.assertRollCall(["Dora Lang"]);
   await lorry.isSeen();
 
   await lorry.weighsIn(23_880);
@@ -77,7 +43,7 @@ test("a booked lorry goes from the gate to the goods receipt, and its driver is 
   await mia.waitForFunction(() => [...document.querySelectorAll("#values img")].filter((picture) => picture.naturalWidth).length === 2);
   await mia.save("lorry");
   assert.deepEqual([erp.received(lorry.order), helpdesk.tickets], [[23.88], []]);
-  await assertRollCall([]);
+  await plant.assertRollCall([]);
   await gus.open("/my-work");
   assert.equal(await gus.locator("#work a.item").count(), 0, "the guard was asked nothing");
 });
@@ -135,7 +101,7 @@ test("the guard finds the lorry whose plate was misread; its seal is broken, and
   await yard.opens(WAY_OUT, () => lorry.weighs(38_000));
   await lorry.reaches("Completed");
   assert.deepEqual([erp.received(lorry.order), helpdesk.tickets.length], [[], 1]);
-  await assertRollCall([]);
+  await plant.assertRollCall([]);
 });
 
 test("the ERP system refuses a receipt, and the stores repair that on a phone", async () => {
@@ -144,7 +110,7 @@ test("the ERP system refuses a receipt, and the stores repair that on a phone", 
   await lorry.book();
   await lorry.isSeen();
   await lorry.delivers();
-  await assertRollCall([]);
+  await plant.assertRollCall([]);
   await openWork(sam, "TS-R 40", "has stopped");
   await sam.shows("belongs to the closed year");
   await sam.save("refused");

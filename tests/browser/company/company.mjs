@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { execFile, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -28,7 +28,7 @@ export class Company {
 
   // `distant`: a site, and the time of a round trip to it in milliseconds. `settings`: more text for each `spalla.toml`.
   static async start(name, sites, distant = {}, settings = "") {
-    const company = Object.assign(new Company(), { name, folder: mkdtempSync(join(tmpdir(), "spalla-company-")) });
+    const company = Object.assign(new Company(), { name, settings, folder: mkdtempSync(join(tmpdir(), "spalla-company-")) });
     try {
       await company.#start(sites, distant, settings);
     } catch (error) {
@@ -100,6 +100,28 @@ export class Company {
     this.sites[site].config = join(this.folder, `new-${site}`, "spalla.toml");
     this.launch(site);
     await this.ready(site);
+  }
+
+  // Follows "Build the pair" of the manual, without the shared address. The spare gets the settings of the first gateway.
+  async addSpare(site) {
+    const [name, first] = [`${site}-spare`, await freePorts(3)];
+    const ports = [first, first + 1, first + 2];
+    const { token } = JSON.parse(await this.command("mesh", "invite", "--site", site, "--json"));
+    await this.command("mesh", "join", name, "--token", token, "--site", site, "--ca", "mesh/mesh-ca", "--ports", ports.join());
+    const config = join(this.folder, name, "spalla.toml");
+    appendFileSync(config, this.settings);
+    this.sites[name] = { config, ports, mqtt: ports[0], url: `http://127.0.0.1:${ports[2]}` };
+    this.launch(name);
+    await this.ready(name);
+  }
+
+  // Kills the first gateway of a pair. Loopback has no address that moves, so pages and devices are pointed at the spare.
+  async failOver(site) {
+    const spare = this.sites[`${site}-spare`];
+    await this.kill(site);
+    Object.assign(this.sites[site], { url: spare.url, mqtt: spare.mqtt });
+    await until("the spare opens doors", async () => (await fetch(`${spare.url}/readyz/doors`)).ok, 60_000);
+    await Promise.all(Object.values(this.devices).filter(({ id }) => id.startsWith(`${site}/`)).map((device) => device.moveTo(spare.mqtt)));
   }
 
   // Why pages have failed, from the logs of the gateways.

@@ -57,6 +57,7 @@ export class Device {
     const firmware = (PROFILES[profile] ?? native)(device, send);
     device.client.on("message", (_topic, payload) => (device.openings += Number(firmware.answer(payload.toString()))));
     device.event = (name, data) => send(`spalla/v1/${id}/event/${name}`, data);
+    device.topic = firmware.topic;
     await device.client.subscribeAsync(firmware.topic, { qos: 1 });
     await firmware.greet();
     // As firmware does, it tries again when a gateway is not ready. The client subscribes again by itself.
@@ -64,6 +65,14 @@ export class Device {
     device.client.on("error", () => {});
     device.client.on("connect", () => firmware.greet().catch(() => {}));
     return device;
+  }
+
+  // Its gateway is gone. Returns when it gets its commands from the one at this port.
+  async moveTo(port) {
+    const connected = new Promise((resolve) => this.client.once("connect", resolve));
+    this.client.options.port = port;
+    await connected;
+    await this.client.subscribeAsync({ [this.topic]: { qos: 1 }, resubscribe: true });
   }
 
   // For a reader. The gateway acknowledges after it has decided.

@@ -1,6 +1,7 @@
 // What people do with processes: the set-up of roles, pools and owners, entries, and the work items that they cause.
 
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
 import { until } from "../demo.mjs";
 
 // Presses a button, and waits for the page that confirms it.
@@ -43,11 +44,31 @@ export async function addArea(page, title, doors) {
 export async function useFlow(page, flow, site, values) {
   await page.open("/flows/library");
   await page.locator(`a[href='/flows/settings/spalla/${flow}'], a[href^='/flows/settings/spalla/${flow}?']`).first().click();
-  await page.goto(await page.locator(`.tabs a[href$='site=${site}']`).evaluate((tab) => tab.href));
+  await page.waitForURL(/flows\/settings/);
+  // A company with one building has no tabs.
+  const tab = await page.locator(`.tabs a[href$='site=${site}']`).evaluateAll(([link]) => link?.href);
+  if (tab) await page.goto(tab);
   await enter(page, { enabled: true, ...Object.fromEntries(Object.entries(values).map(([name, value]) => [`value.${name}`, value])) });
   await page.save(`settings-${flow}`);
   await Promise.all([page.waitForEvent("load"), page.locator("main button.primary").first().click()]);
   assert.ok(await page.isVisible(".banner.good"), await page.innerText("main"));
+}
+
+// Applies the next version of a ready flow, in which each text of `changes` is replaced. Returns what the command prints.
+export async function changeFlow(company, name, changes) {
+  let text = await company.command("library", "show", `spalla/${name}`);
+  for (const [old, changed] of changes) {
+    assert.ok(text.includes(old), old);
+    text = text.replace(old, () => changed);
+  }
+  writeFileSync(`${company.folder}/${name}.yaml`, text.replace(/(\n {2}version: '\d+\.\d+)\.0'/, "$1.1'"));
+  return company.command("apply", "-f", `${name}.yaml`);
+}
+
+export async function setPhone(page, person, phone) {
+  await page.open(`/people/${encodeURIComponent(person)}`);
+  await page.fill("#phone", phone);
+  await send(page, "Save");
 }
 
 export async function setOwner(page, register, owner) {
