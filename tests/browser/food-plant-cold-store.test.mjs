@@ -53,8 +53,9 @@ test("a warm cold store is fine during a defrost; after it, whoever is on duty i
   await until("somebody gets a message", async () => twilio.messages.length, 2 * MINUTE);
   assert.ok(Date.now() - warmSince >= MINUTE, "no one is disturbed before the minute has passed");
   await until("the manager is called", async () => twilio.messages.some((message) => isCall(message) && message.to === PHONES.mia));
-  const to = (message) => `${isCall(message) ? "call" : "text"} ${Object.keys(PHONES).find((name) => PHONES[name] === message.to)}`;
-  assert.deepEqual([...new Set(twilio.messages.map(to))], ["text nina", "call nina", "text mia", "call mia"]);
+  const recipients = (messages) => [...new Set(messages.map(({ to }) => to))];
+  assert.deepEqual(recipients(twilio.messages.filter(isCall)), [PHONES.nina, PHONES.mia]);
+  assert.deepEqual(recipients(twilio.messages), [PHONES.nina, PHONES.mia], "Sam is off duty");
   for (const { body } of twilio.messages) assert.match(body, /Check Cold store: temperature 9\.5 °C/);
   await mia.shows(/^Out of limits$/);
   await mia.save("list");
