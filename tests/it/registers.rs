@@ -165,3 +165,26 @@ async fn a_building_that_is_cut_off_goes_on_and_all_gateways_end_with_the_same_e
     let entry = until_within(Duration::from_secs(180), "the new gateway has copied the entry", copied).await;
     assert_eq!(entry.data()["stages"][1]["by"], "Walt Weber");
 }
+
+#[tokio::test]
+async fn whoever_may_not_see_an_entry_gets_nothing_of_it_by_its_run() {
+    let mesh = Mesh::start(PROGRAM, &["hq"]).await;
+    let api = &mesh.nodes[0].api;
+    api.declare(PEOPLE).await;
+    api.declare("{ kind: person, id: rita, roles: [ reception ] }").await;
+    api.declare(&process_of_the_manual().replace("owner: workshop", "owner: workshop\nviewers: [ host ]")).await;
+    let id = add(api, "repair", json!({ "machine": "Mill 2", "fault": "Secret rattle" })).await;
+    until("its run is recorded", async || api.get(&format!("/instances/{id}/trace")).await.text.contains("Secret").then_some(())).await;
+    let [hugo, rita] = [api.log_in("hugo").await, api.log_in("rita").await];
+    let work_items = format!("/work-items?instance={id}");
+    for path in [&format!("/entries/{id}"), &format!("/instances/{id}"), &format!("/instances/{id}/trace"), &work_items] {
+        assert!(api.get(path).await.text.contains("Secret"), "{path}");
+        assert!(!rita.get(path).await.text.contains("Secret"), "{path}");
+    }
+    let cancel = format!("/instances/{id}/cancel");
+    assert_eq!(rita.post(&cancel, &json!({})).await.status, 403);
+    assert_eq!(hugo.get("/registers/repair/export").await.status, 403);
+
+    assert_eq!(api.post(&cancel, &json!({ "reason": "Scrapped" })).await.status, 200);
+    until("the entry says why", async || hugo.get(&format!("/entries/{id}")).await.text.contains("Scrapped").then_some(())).await;
+}

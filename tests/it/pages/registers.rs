@@ -1,4 +1,4 @@
-//! The pages of registers, used by people whose roles have no permissions.
+//! The pages of registers, used by people whose roles have no permission to view or to start flows.
 
 use super::setup::upload;
 use super::{Browser, between, more, unescape};
@@ -14,6 +14,8 @@ const PEOPLE: &str = "
 { kind: person, id: mia, name: Mia Manager, roles: [ manager ] }
 ---
 { kind: person, id: anna, roles: [ host ] }
+---
+{ kind: role, name: manager, allows: [ export ] }
 ";
 /// Without a weight, it stops at `price`.
 const PROCESS: &str = "

@@ -135,6 +135,8 @@ pub struct EntryRow {
     pub due: Option<Time>,
     /// An open entry is past the target of its stage or of the whole. A closed one has missed any.
     pub is_late: bool,
+    /// The checks that were answered as not ok at any time.
+    pub not_ok: Vec<String>,
     /// Why its flow has stopped.
     pub stopped: Option<String>,
     pub opened_at: Time,

@@ -38,7 +38,7 @@ pub struct EntryFigures {
     pub time_zone: String,
     /// Its times are those of completed entries.
     pub whole: Figure,
-    /// Of `whole.count`: those that are still open, and those that were cancelled or have failed.
+    /// Of `whole.count`: those that are still open, and those that were refused or cancelled, or have failed.
     pub open: usize,
     pub abandoned: usize,
     /// In the order of the flow. `count` is the number of entries that have reached it; its times are of those that have left it.

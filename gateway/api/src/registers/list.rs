@@ -48,6 +48,7 @@ pub struct RegisterRow {
     /// Where the caller can add entries.
     #[schema(value_type = Vec<String>)]
     pub adds_at: Vec<SiteId>,
+    pub may_export: bool,
     /// Open entries that the caller can see, and those of them that are late or have stopped.
     pub open: usize,
     pub late: usize,

@@ -13,9 +13,9 @@ use spalla_engine::state::instance::Instance;
 use spalla_engine::state::pending_change::PendingChange;
 use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
 use spalla_history::{InstanceRow, VisibleInstances};
-use spalla_shared::id::{Actor, InstanceId, SiteId};
+use spalla_shared::id::{Actor, InstanceId, RoleName, SiteId};
 use spalla_shared::recipient::role_of;
-use spalla_shared::resource::Person;
+use spalla_shared::resource::{Person, Register};
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 use std::sync::Arc;
@@ -94,6 +94,20 @@ impl Sight {
             || is_own_of_program
     }
 
+    /// As [`Self::sees_data`], for an instance of the flow `namespace/name`.
+    pub fn sees_data_of(&self, mesh: &State, flow: &str, site: Option<&SiteId>, started_by: &Actor) -> bool {
+        let is_excepted = *started_by == self.actor || self.audit.contains(site);
+        let register = mesh.register_of_flow(flow);
+        self.sees_data(site, started_by) && (is_excepted || !register.is_some_and(|register| self.is_shut_out(mesh, register, site)))
+    }
+
+    /// A register that names its viewers keeps the runs and work items of its entries from everybody else too.
+    pub fn is_shut_out(&self, state: &State, register: &Register, site: Option<&SiteId>) -> bool {
+        let roles: Vec<&RoleName> = register.owner.iter().chain(&register.editors).chain(&register.viewers).collect();
+        let has_role = self.person.as_ref().is_some_and(|person| state.has_any_role(&person.id, &roles, site));
+        !register.viewers.is_empty() && !self.flows.contains(site) && !has_role
+    }
+
     fn is_own_without_building(&self, site: Option<&SiteId>, started_by: &Actor) -> bool {
         site.is_none() && *started_by == self.actor && self.view.covers(&Place::Anywhere)
     }
@@ -108,12 +122,12 @@ impl Sight {
         let stored = app.history.instance(id.clone()).await.map_err(|error| ApiError::internal(error.to_string()))?;
         let missing =
             || ApiError::not_found(format!("instance `{id}` does not exist; list instances with `spalla instance list --status all`"));
-        let (site, started_by) = match (&running, &stored) {
-            (Some((site, (_, instance))), _) => (site.clone(), instance.started_by.clone()),
-            (None, Some(stored)) => (stored.building(), stored.started_by.clone()),
+        let (site, started_by, flow) = match (&running, &stored) {
+            (Some((site, (_, instance))), _) => (site.clone(), instance.started_by.clone(), instance.flow.full_name()),
+            (None, Some(stored)) => (stored.building(), stored.started_by.clone(), format!("{}/{}", stored.namespace, stored.name)),
             (None, None) => return Err(missing()),
         };
-        let sees_data = self.sees_data(site.as_ref(), &started_by);
+        let sees_data = self.sees_data_of(&app.group.state().read(), &flow, site.as_ref(), &started_by);
         if !sees_data && !self.lists(site.as_ref(), &started_by) {
             return Err(missing());
         }
@@ -166,7 +180,9 @@ impl Sight {
     pub fn sees_work_item(&self, state: &State, item: &WorkItem) -> bool {
         let site = state.building_of_work_item(item);
         let is_off_duty = || !self.is_remote && self.recipient_in(state, item, site.as_ref()).is_some();
-        self.views(site.as_ref()) || self.is_asked(state, item, site.as_ref()) || is_off_duty()
+        let register = item.owner.instance().and_then(|id| state.declared_registers().get(&state.open_entry(id)?.register));
+        let is_shut_out = register.is_some_and(|register| self.is_shut_out(state, register, site.as_ref()));
+        (self.views(site.as_ref()) && !is_shut_out) || self.is_asked(state, item, site.as_ref()) || is_off_duty()
     }
 
     /// A change can be about any building, so it is for those who see all, and for those who have proposed it or are asked.

@@ -34,14 +34,17 @@ pub fn keep(context: &mut ApplyContext, value: &Value, case: &str, site: Option<
     }
     let of_work_item = state.work_items.get(&WorkItemId::new(case)).and_then(|item| item.owner.instance());
     let id: Arc<str> = of_work_item.map_or(case, |instance| instance.as_str()).into();
-    let is_instance = state.instances.contains_key(&InstanceId::new(&id));
+    let instance = InstanceId::new(&id);
+    let is_instance = state.instances.contains_key(&instance) && !state.entries.by_id.contains_key(&instance);
     let mut people = BTreeSet::new();
     find_people(state, value, &mut people);
     let mut kept = state.attachments.take(&id).unwrap_or(Case { site: None, is_instance, kept_until: None, files: Vec::new() });
-    (kept.site, kept.kept_until) = (site.cloned(), None);
+    kept.site = site.cloned();
+    kept.kept_until = None;
+    kept.is_instance &= is_instance;
     for file in found.iter().filter_map(|attachment| FileId::from_hex(&attachment.file)) {
         if !kept.files.iter().any(|known| known.id == file) {
-            kept.files.push(KeptFile { id: file, people: people.iter().cloned().collect() });
+            kept.files.push(KeptFile { id: file, people: people.iter().cloned().collect(), names: BTreeSet::new() });
         }
     }
     state.attachments.put(id, kept);
@@ -52,6 +55,19 @@ pub(crate) fn keep_for_instance(context: &mut ApplyContext, value: &Value, insta
     if !Attachment::all_in(value).is_empty() {
         let site = context.state.building_of_instance(instance);
         keep(context, value, instance.as_str(), site.as_ref());
+    }
+}
+
+/// The kept files in `value` are about the person whom these texts name, who need not be declared.
+pub(crate) fn name_person(state: &mut State, case: &str, value: &Value, names: &[Arc<str>]) {
+    let files: Vec<FileId> = Attachment::all_in(value).iter().filter_map(|attachment| FileId::from_hex(&attachment.file)).collect();
+    if !files.is_empty()
+        && let Some(mut kept) = state.attachments.take(case)
+    {
+        for file in kept.files.iter_mut().filter(|file| files.contains(&file.id)) {
+            file.names.extend(names.iter().cloned());
+        }
+        state.attachments.put(case.into(), kept);
     }
 }
 
@@ -88,6 +104,18 @@ pub(crate) fn erase(state: &mut State, erasure: &Erasure) {
             state.attachments.take(id);
         } else if case.files.iter().any(&mut names_person) {
             let files = case.files.iter().filter(|file| !names_person(file)).cloned().collect();
+            state.attachments.take(id);
+            state.attachments.put(id.clone(), Case { files, ..case.clone() });
+        }
+    }
+}
+
+/// Removes the files that [`name_person`] has tied to the person. The expiry of a visitor does not: an entry has a retention of its own.
+pub(crate) fn erase_named(state: &mut State, erasure: &Erasure) {
+    let is_about_person = |file: &KeptFile| file.names.iter().any(|name| erasure.is_person(name));
+    for (id, case) in &state.attachments.cases().clone() {
+        if case.files.iter().any(is_about_person) {
+            let files = case.files.iter().filter(|file| !is_about_person(file)).cloned().collect();
             state.attachments.take(id);
             state.attachments.put(id.clone(), Case { files, ..case.clone() });
         }
@@ -145,7 +173,7 @@ mod tests {
     fn the_files_of_an_instance_outlive_it_by_a_year() {
         let mut state = test_state();
         state.semantics = spalla_shared::semantics::VERSION;
-        let files = vec![KeptFile { id: FileId::of(b"seal"), people: Vec::new() }];
+        let files = vec![KeptFile { id: FileId::of(b"seal"), people: Vec::new(), names: BTreeSet::new() }];
         state.attachments.put("ended".into(), Case { site: None, is_instance: true, kept_until: None, files });
         let mut context = ApplyContext::new(&mut state, 1, Timestamp(0));
         for (days, count) in [(0, 1), (364, 1), (365, 0)] {

@@ -37,6 +37,7 @@ pub(super) fn erase(context: &mut ApplyContext, erasure: &Erasure, by: &Actor) {
     places::erase(state, erasure);
     blocks::erase(state, erasure);
     attachments::erase(state, erasure);
+    attachments::erase_named(state, erasure);
     state.door_modes.erase(erasure);
     state.ledgers.values_mut().for_each(|ledger| ledger.erase(erasure));
     state.provenance.erase(erasure);

@@ -7,6 +7,7 @@ use crate::state::work_item::{Check, Form, WorkItem, WorkItemKind};
 use spalla_shared::event::DATA_SIZE_MAX;
 use spalla_shared::field::{self, FieldType, Locale};
 use spalla_shared::form_field::FormField;
+use spalla_shared::id::InstanceId;
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 
@@ -63,6 +64,14 @@ fn resolve(context: &ApplyContext, caller: &Caller, written: &Value, argument: &
     let Some((name, entry)) = written.as_str().zip(context.state.open_entry(&caller.instance)) else { return FormField::read(written) };
     let field = context.state.registers.get(&entry.register).and_then(|register| register.field(name));
     let field = field.ok_or_else(|| format!("the register `{}` has no field `{name}`", entry.register))?.clone();
+    // Whoever is asked may not see the other register.
+    if let Some(linked) = entry.value(name).as_str().and_then(|id| context.state.open_entry(&InstanceId::new(id)))
+        && field.kind == FieldType::Entry
+        && argument == "show"
+    {
+        let field = field::Field { kind: FieldType::Text, register: None, ..field };
+        return Ok(FormField { field, value: Value::String(linked.label.clone()) });
+    }
     // A step that is repeated needs a new photo or signature.
     let is_asked_anew = argument == "ask" && field.kind.is_attachment();
     Ok(FormField { value: if is_asked_anew { Value::Null } else { entry.value(name).clone() }, field })

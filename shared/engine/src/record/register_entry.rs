@@ -93,7 +93,7 @@ pub struct Run {
     pub approved: BTreeMap<Arc<str>, BTreeSet<Arc<str>>>,
     /// Tasks that have operated a device, or written to another system.
     pub acted: BTreeSet<Arc<str>>,
-    /// Those of them that a person must confirm before they run again.
+    /// Such tasks that a person must confirm before they run.
     pub held: BTreeSet<Arc<str>>,
     /// A device or a person has reported its arrival.
     pub has_arrived: bool,

@@ -85,11 +85,21 @@ pub(crate) fn open(context: &mut ApplyContext, id: &InstanceId, entry: RegisterE
     let first = entry.values.as_object().into_iter().flat_map(|values| values.iter());
     let changed: Vec<ChangedValue> =
         first.map(|(name, value)| ChangedValue { field: Arc::from(&**name), from: Value::Null, to: value.clone() }).collect();
-    attachments::keep(context, &entry.values, id.as_str(), entry.site.as_ref());
-    context.state.entries.by_id.insert(id.clone(), Arc::new(entry));
+    insert(context, id, entry);
     audit(context, id, &by, AuditAction::EntryOpened, &changed, Vec::new());
     announce(context, id, "opened");
     clock::review(context, id);
+}
+
+/// With its files.
+fn insert(context: &mut ApplyContext, id: &InstanceId, entry: RegisterEntry) {
+    let entry = Arc::new(entry);
+    context.state.entries.by_id.insert(id.clone(), entry.clone());
+    attachments::keep(context, &entry.values, id.as_str(), entry.site.as_ref());
+    let fields = context.state.registers.get(&entry.register).into_iter().flat_map(|register| &register.fields);
+    let personal: Vec<Value> = fields.filter(|field| field.personal).map(|field| entry.value(&field.name).clone()).collect();
+    let names: Vec<Arc<str>> = personal.iter().filter_map(Value::as_str).map(Arc::from).collect();
+    attachments::name_person(context.state, id.as_str(), &Value::array(personal), &names);
 }
 
 /// Saves values for a flow, or for an import.
@@ -127,8 +137,7 @@ pub(super) fn store(context: &mut ApplyContext, id: &InstanceId, given: &Value) 
         context.state.instances.insert(id.clone(), renamed);
     }
     entry.revision += 1;
-    attachments::keep(context, &entry.values, id.as_str(), entry.site.as_ref());
-    context.state.entries.by_id.insert(id.clone(), Arc::new(entry));
+    insert(context, id, entry);
     announce(context, id, "saved");
     clock::review(context, id);
     Ok(changed)

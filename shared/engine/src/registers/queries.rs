@@ -53,6 +53,12 @@ impl State {
         plans.max_by_key(|plan| self.current_flows.contains(&plan.key))
     }
 
+    /// `flow`: `namespace/name`.
+    pub fn register_of_flow(&self, flow: &str) -> Option<&Arc<Register>> {
+        let mut versions = self.plans.values().filter(|plan| plan.key.has_name(flow));
+        versions.find_map(|plan| self.registers.get(&plan.process.as_ref()?.register))
+    }
+
     pub(crate) fn current_flow_of_register(&self, register: &str) -> Option<&Arc<Plan>> {
         self.flow_of_register(register).filter(|plan| self.current_flows.contains(&plan.key))
     }

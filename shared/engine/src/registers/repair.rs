@@ -14,7 +14,7 @@ use crate::state::instance::{Frame, TaskList, Wait};
 use crate::state::register::{ChangedValue, EntryChange, RegisterEntry};
 use spalla_shared::diagram::stages::Stage;
 use spalla_shared::field::FieldType;
-use spalla_shared::flow::plan::{ARRIVAL, MEASURE, Plan, TaskKind, Template};
+use spalla_shared::flow::plan::{ARRIVAL, MEASURE, Plan, Task, TaskKind, Template};
 use spalla_shared::id::{Actor, InstanceId};
 use spalla_shared::resource::Register;
 use spalla_shared::value::Value;
@@ -100,11 +100,13 @@ pub(super) fn handle(
             let wait = skippable(state, id).map_err(refuse)?;
             let token = wait.number;
             let is_arrival = wait.awaited_function() == Some(ARRIVAL);
+            let unconfirmed = commands_after_signal(&wait);
             let input = wait.token.top_task().map(|frame| frame.raw_input.clone()).unwrap_or_default();
             entries::record_change(interpreter.context, id, change);
             trace::record_operator_action(interpreter.context, id, "skip", by);
             if let Some(run) = interpreter.context.state.run_mut(id) {
                 run.has_arrived |= is_arrival;
+                run.held.extend(unconfirmed);
             }
             interpreter.skip_task(id, token, &input);
         }
@@ -125,6 +127,21 @@ pub(super) fn handle(
         }
     }
     Ok(Accepted::Applied)
+}
+
+/// The tasks that would operate a device as soon as the signal of a device is skipped. Whoever only tidies up must not open a gate by that.
+fn commands_after_signal(wait: &Waiting) -> Vec<Arc<str>> {
+    let waits_for_device = matches!(wait.awaited_function(), Some(ARRIVAL | MEASURE)) || matches!(wait.task.kind, TaskKind::Listen(_));
+    if !waits_for_device {
+        return Vec::new();
+    }
+    let always_waits = |task: &Task| {
+        let is_top_level = wait.plan.root.contains(&task.id);
+        let waits = matches!(task.function_call(), Some(("human.task" | "human.approval" | ARRIVAL | MEASURE, _)));
+        is_top_level && waits && task.condition.is_none()
+    };
+    let following = wait.plan.tasks.iter().skip_while(|task| task.id != wait.task.id).skip(1).take_while(|task| !always_waits(task));
+    following.filter(|task| matches!(task.function_call(), Some(("device.command", _)))).map(|task| task.name.clone()).collect()
 }
 
 fn check_correction(
@@ -176,7 +193,7 @@ fn fields_read_by(definition: &Value) -> Vec<String> {
     arguments.split("$entry.").skip(1).map(name).collect()
 }
 
-/// Approvals from that task on no longer count, and neither does the access that was given after them.
+/// Approvals from that task on no longer count, and neither do signatures, or the access that was given after them.
 fn go_back(interpreter: &mut Interpreter, id: &InstanceId, position: u32) {
     let context = &mut *interpreter.context;
     let Some(plan) = plan_of(context.state, id).cloned() else { return };
@@ -186,6 +203,9 @@ fn go_back(interpreter: &mut Interpreter, id: &InstanceId, position: u32) {
     if run.approved.len() < approvals {
         policy::record_changed_data(context, id);
         credentials::revoke_of_instance(context, id);
+    }
+    for task in plan.tasks.iter().filter(|task| stages::top_level_task(&plan, task).is_some_and(|(own, _)| own >= position)) {
+        stages::remove_signatures(context, id, task);
     }
     interpreter.go_back(id, position);
 }

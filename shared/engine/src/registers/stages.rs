@@ -1,8 +1,9 @@
 //! Follows the tasks of a flow in its entry: the stage that it is in, the answers that it gets, and what people have approved.
 
-use super::{clock, entries, reports};
+use super::{clock, entries, reports, values};
 use crate::core::context::ApplyContext;
-use crate::state::register::{RegisterEntry, Stay};
+use crate::state::register::{ChangedValue, RegisterEntry, Stay};
+use spalla_shared::audit::AuditAction;
 use spalla_shared::diagram::stages::Stage;
 use spalla_shared::field::FieldType;
 use spalla_shared::flow::plan::{MEASURE, Plan, Task, Template};
@@ -17,6 +18,7 @@ use std::sync::Arc;
 const STAYS_MAX: usize = 200;
 
 pub(crate) fn task_started(context: &mut ApplyContext, id: &InstanceId, task: &Task) {
+    remove_signatures(context, id, task);
     let Some(stage) = Stage::of(task) else { return };
     let now = context.time_of_day();
     let Some(entry) = context.state.entries.by_id.get(id) else { return };
@@ -42,6 +44,22 @@ pub(crate) fn task_started(context: &mut ApplyContext, id: &InstanceId, task: &T
     }
     reports::announce(context, id, "stage");
     clock::review(context, id);
+}
+
+/// Of a task that is to run again. They were given for the values of that time.
+pub(super) fn remove_signatures(context: &mut ApplyContext, id: &InstanceId, task: &Task) {
+    let Some(("human.task" | "human.approval", with)) = task.function_call() else { return };
+    let Some(entry) = context.state.entries.by_id.get(id).cloned() else { return };
+    let Some(register) = context.state.registers.get(&entry.register).cloned() else { return };
+    let asked = named_fields(with, "ask").filter_map(|name| register.field(name));
+    for field in asked.filter(|field| field.kind == FieldType::Signature && !entry.value(&field.name).is_null()) {
+        let removed = ChangedValue { field: field.name.clone(), from: entry.value(&field.name).clone(), to: Value::Null };
+        if let Some(entry) = context.state.entry_mut(id) {
+            values::put(entry, field, Value::Null);
+            entry.revision += 1;
+        }
+        reports::audit(context, id, &Actor::flow(id), AuditAction::EntrySaved, &[removed], Vec::new());
+    }
 }
 
 fn has_begun(register: &Register, entry: &RegisterEntry) -> bool {

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use spalla_shared::id::{PersonId, SiteId};
 use spalla_shared::resource::FileId;
 use spalla_shared::time::Timestamp;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// By the id of an instance or an entry.
@@ -35,6 +36,9 @@ pub struct KeptFile {
     /// The people whose erasure removes it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub people: Vec<PersonId>,
+    /// The personal values of its entry, if it is one of them.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub names: BTreeSet<Arc<str>>,
 }
 
 impl Attachments {

@@ -17,9 +17,9 @@ use spalla_api::flows::instances::{
     ShowInstance,
 };
 use spalla_api::records::names::id_in;
-use spalla_api::{ApiError, Data, PAGE_LEN_MAX, Page, Read};
+use spalla_api::{ApiError, Data, ErrorCode, PAGE_LEN_MAX, Page, Read};
 use spalla_engine::Command;
-use spalla_engine::command::OperatorAction;
+use spalla_engine::command::{EntryAction, OperatorAction, RegisterCommand};
 use spalla_engine::core::permission::Place;
 use spalla_engine::record::InstanceStatus;
 use spalla_engine::state::instance::Instance;
@@ -118,10 +118,11 @@ async fn list(app: App, principal: Principal, ListInstances { query }: ListInsta
         let alarms = with_form("alarm");
         items.extend(ended.map(|row| {
             let mut item = finished_row(row);
-            if !sight.sees_data(row.building().as_ref(), &row.started_by) {
+            let flow = format!("{}/{}", row.namespace, row.name);
+            if !sight.sees_data_of(&app.group.state().read(), &flow, row.building().as_ref(), &row.started_by) {
                 item.input = Some(Value::Null);
                 // Whoever sees an open alarm also sees who has acknowledged it.
-                if !alarms.contains(&format!("{}/{}", row.namespace, row.name)) {
+                if !alarms.contains(&flow) {
                     item.output = Some(Value::Null);
                 }
             }
@@ -229,7 +230,22 @@ async fn operate(app: App, principal: Principal, request: OperateInstance) -> Re
         (OperatorAction::Cancel { .. }, Some(running)) => require_cancel(&app, &principal, &group, &running)?,
         _ => principal.require(&app, Verb::Flows, &group.id().site().map_or(Place::Everywhere, Place::Site))?,
     }
-    let (receipt, _) = propose_to(&group, Command::Operator { instance, action, by }).await?;
+    let state = group.state().read();
+    let register = state.open_entry(&instance).and_then(|entry| state.declared_registers().get(&entry.register)).cloned();
+    let is_own = state.instance(&instance).is_some_and(|running| running.started_by == by);
+    let site = state.building_of_instance(&instance);
+    if !is_own && register.as_ref().is_some_and(|register| Sight::of(&app, &principal).is_shut_out(&state, register, site.as_ref())) {
+        return Err(ApiError::new(ErrorCode::Forbidden, "this is the run of an entry that you may not see; ask the owner of its register"));
+    }
+    drop(state);
+    let command = match action {
+        // So that the entry shows who has closed it, and why.
+        OperatorAction::Cancel { reason } if register.is_some() && !reason.trim().is_empty() => {
+            Command::Register(Box::new(RegisterCommand::Change { id: instance, action: EntryAction::Close, reason, revision: None, by }))
+        }
+        action => Command::Operator { instance, action, by },
+    };
+    let (receipt, _) = propose_to(&group, command).await?;
     Ok(Data { data: InstanceOperated { index: receipt.index } })
 }
 

@@ -152,7 +152,8 @@ async fn row(app: &App, principal: &Principal, sight: &Sight, stored: &InstanceR
     let is_own = stored.started_by == principal.actor && !principal.is_tablet(&app.group.state().read());
     // Whoever signs a request must see what it asks for.
     let is_asked = running.as_ref().is_some_and(|running| running.own_item.is_some() && running.is_request);
-    let sees_data = is_own || is_asked || sight.sees_data(site.as_ref(), &stored.started_by);
+    let flow = format!("{}/{}", stored.namespace, stored.name);
+    let sees_data = is_own || is_asked || sight.sees_data_of(&app.group.state().read(), &flow, site.as_ref(), &stored.started_by);
     if !sees_data && !sight.lists(site.as_ref(), &stored.started_by) {
         return Ok(None);
     }

@@ -7,9 +7,9 @@ use super::selection::{self, Found, Selection};
 use crate::api::{App, Routes, propose_to};
 use crate::auth::Principal;
 use axum::http::header;
-use spalla_api::ApiError;
 use spalla_api::content::Raw;
 use spalla_api::registers::files::ExportEntries;
+use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
 use spalla_shared::field::{Field, FieldType};
 use spalla_shared::time::Timestamp;
@@ -18,7 +18,7 @@ use spalla_systems::table_export::{Format, mixed_workbook, push_csv};
 
 /// The file is built in memory.
 const ROWS_MAX: usize = 50_000;
-const OWN_COLUMNS: [&str; 9] = ["Building", "Stage", "Outcome", "Late", "Opened", "Closed", "Time zone", "Id", "Minutes"];
+const OWN_COLUMNS: [&str; 10] = ["Building", "Stage", "Outcome", "Late", "Not OK", "Opened", "Closed", "Time zone", "Id", "Minutes"];
 
 pub fn routes() -> Routes {
     Routes::default().serve(export)
@@ -28,6 +28,12 @@ async fn export(app: App, principal: Principal, ExportEntries { name, query }: E
     let format = query.format.as_deref().unwrap_or("csv");
     let format = Format::parse(format).ok_or_else(|| ApiError::invalid(format!("invalid `format` `{format}`; use csv, json or xlsx")))?;
     let seen = Seen::find(&app, &principal, &name)?;
+    if !seen.may_export(&app.group.state().read(), &principal) {
+        return Err(ApiError::new(
+            ErrorCode::Forbidden,
+            "only the owner, the editors and whoever has the permission `export` may export entries",
+        ));
+    }
     let selection = Selection::new(&app, &seen, &query)?;
     let (_, total) = selection.page(&app, None, 0).await?;
     if total > ROWS_MAX {
@@ -99,6 +105,7 @@ fn cells(seen: &Seen, rows: &Rows, stages: &[String], found: &Found) -> Vec<Stri
         row.stage.unwrap_or_default(),
         row.outcome.unwrap_or_default(),
         if entry.has_missed_a_target(rows.now) { "yes" } else { "no" }.to_owned(),
+        row.not_ok.join("; "),
         time(entry.opened_at),
         entry.closed_at().map(time).unwrap_or_default(),
         row.time_zone,

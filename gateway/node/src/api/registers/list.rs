@@ -61,6 +61,7 @@ fn row(app: &App, principal: &Principal, seen: &Seen) -> Result<RegisterRow, Api
         target_ms: register.target_ms(),
         sites: seen.sites.iter().cloned().collect(),
         adds_at: seen.buildings_to_add(&app.group.state().read(), principal),
+        may_export: seen.may_export(&app.group.state().read(), principal),
         open: open.len(),
         late: open.iter().filter(|found| found.entry.is_late(now)).count(),
         stopped: open.iter().filter(|found| found.stopped.is_some()).count(),

@@ -58,6 +58,12 @@ impl Seen {
         Err(ApiError::new(ErrorCode::Forbidden, format!("you may not change {title} at `{site}`; only {who} may")))
     }
 
+    /// A file has the entries of all buildings in which the caller sees them.
+    pub fn may_export(&self, mesh: &State, principal: &Principal) -> bool {
+        let may_export = |site: &SiteId| principal.decide(mesh, Verb::Export, &Place::Site(site.clone())).is_ok();
+        self.sites.iter().all(|site| may_export(site) || has(mesh, principal, &self.register, Right::Edit, site))
+    }
+
     /// Where the caller can add an entry: as an editor, or because they may start its flow.
     pub fn buildings_to_add(&self, mesh: &State, principal: &Principal) -> Vec<SiteId> {
         let as_editor = self.sites.iter().filter(|site| has(mesh, principal, &self.register, Right::Edit, site));

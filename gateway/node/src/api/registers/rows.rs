@@ -45,6 +45,7 @@ impl Rows {
             stage_since: stay.map(|stay| stay.entered_at.into()),
             due: entry.next_due().map(Into::into),
             is_late: if entry.closed.is_some() { entry.has_missed_a_target(self.now) } else { entry.is_late(self.now) },
+            not_ok: entry.changes.iter().flat_map(|change| &change.findings).map(|finding| finding.text.to_string()).collect(),
             stopped: stopped.as_deref().map(str::to_owned),
             opened_at: entry.opened_at.into(),
             closed_at: entry.closed_at().map(Into::into),

@@ -43,7 +43,7 @@ entries-days-wrong = Wählen Sie einen ersten Tag, der nicht nach dem letzten li
 ## Kennzahlen
 figures-today = Heute
 figures-count = Einträge
-figures-count-help = { $open } offen, { $abandoned } abgebrochen
+figures-count-help = { $open } offen, { $abandoned } abgelehnt oder abgebrochen
 figures-takes = Übliche Dauer
 figures-takes-help = 9 von 10 in höchstens { $time }
 figures-none-completed = Noch keiner ist erledigt

@@ -43,7 +43,7 @@ entries-days-wrong = Choose a first day that is not after the last one.
 ## Figures
 figures-today = Today
 figures-count = Entries
-figures-count-help = { $open } open, { $abandoned } broken off
+figures-count-help = { $open } open, { $abandoned } refused or broken off
 figures-takes = Usual time
 figures-takes-help = 9 of 10 within { $time }
 figures-none-completed = None is completed yet

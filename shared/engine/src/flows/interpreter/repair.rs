@@ -59,7 +59,7 @@ impl Interpreter<'_, '_> {
         self.resume_with(cursor, NextStep::Enter { task, input });
     }
 
-    /// Remembers that a task of an entry acts on the world. Returns the incident if it has done so before a person sent the entry back.
+    /// Remembers that a task of an entry acts on the world. Returns the incident if a person must confirm that, after a repair.
     pub(super) fn held_as_repetition(&mut self, cursor: &Cursor, acts: impl FnOnce(&Self) -> bool) -> Option<Problem> {
         let (id, _) = self.context.state.entry_of_instance(&cursor.id)?;
         let id = id.clone();
@@ -68,8 +68,12 @@ impl Interpreter<'_, '_> {
             return None;
         }
         let run = self.context.state.run_mut(&id)?;
-        run.acted.insert(name.clone());
-        let detail = format!("the step `{name}` has run before, and is not repeated unasked: try again to repeat it, or go on without it");
+        let detail = match run.acted.insert(name.clone()) {
+            false => format!("the step `{name}` has run before, and is not repeated unasked: try again to repeat it, or go on without it"),
+            true => {
+                format!("the step `{name}` operates a device, and no device has asked for it: try again to run it, or go on without it")
+            }
+        };
         run.held.remove(&name).then(|| Problem::spalla(REPEATED, 409, detail))
     }
 

@@ -160,3 +160,49 @@ fn a_check_that_is_not_ok_is_on_the_entry_and_stops_it_unless_the_flow_goes_on_b
         assert_eq!(entry.value("gross").as_f64(), Some(7.0), "{lines}");
     }
 }
+
+#[test]
+fn going_on_after_an_arrival_opens_no_gate_unasked() {
+    let open = "open: { call: device.command, with: { target: hq/gate, command: open } }";
+    let mut yard = yard(&[EXPECTED, open]);
+    let id = yard.book("A 1", 0);
+    yard.change(&id, EntryAction::GoOn).unwrap();
+    let problem = yard.state.problem_of_entry(&id).unwrap();
+    assert!(problem.detail.as_ref().unwrap().contains("no device has asked for it") && yard.state.effects.is_empty(), "{problem:?}");
+}
+
+#[test]
+fn a_signature_goes_with_what_it_was_given_for() {
+    let sign = "sign: { call: human.task, with: { to: 'role:stores', title: Sign, show: [ gross ], ask: [ signed ] } }";
+    let mut yard = yard(&[&step("One"), sign, &step("Two")]);
+    let id = yard.start(r#"{"plate": "A 1", "gross": 1}"#);
+    for action in [EntryAction::Correct { values: json(r#"{"gross": 2}"#) }, EntryAction::Back { stage: "One".into() }] {
+        if yard.titles() == ["One"] {
+            yard.complete("One", "{}");
+        }
+        yard.complete("Sign", &signed());
+        assert!(!yard.entry(&id).value("signed").is_null());
+        yard.change(&id, action).unwrap();
+        assert!(yard.entry(&id).value("signed").is_null());
+    }
+}
+
+#[test]
+fn an_erasure_removes_the_personal_files_of_a_closed_entry() {
+    let mut yard = yard(&["sign: { call: human.task, with: { to: 'role:stores', title: Sign, ask: [ signed ] } }"]);
+    let van = Arc::make_mut(yard.state.registers.get_mut("van").unwrap());
+    van.fields.iter_mut().find(|field| &*field.name == "signed").unwrap().personal = true;
+    let id = yard.start(r#"{"plate": "A 1", "driver": "Dieter Fahrer"}"#);
+    yard.complete("Sign", &signed());
+    assert!(!yard.state.attachments.cases().get(id.as_str()).unwrap().is_instance, "they would go when the visit of its driver expires");
+    for (name, files) in [("Otto Other", 1), ("Dieter Fahrer", 0)] {
+        let mut erasure = spalla_shared::erasure::Erasure::empty("erased-1", "salt", yard.at);
+        erasure.add_text(name);
+        crate::core::attachments::erase_named(&mut yard.state, &erasure);
+        assert_eq!(yard.state.attachments.files().count(), files, "{name}");
+    }
+}
+
+fn signed() -> String {
+    format!(r#"{{"signed": {{"file": "{}", "name": "signature.png", "type": "image/png", "size": 1}}}}"#, "a".repeat(64))
+}
