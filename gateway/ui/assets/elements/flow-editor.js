@@ -1,20 +1,26 @@
-// Checks and draws a flow while it is being written, and links its text with its diagram.
+// Checks and draws a flow while it is being written, links its text with its diagram, and switches between steps and code.
 
+import { keepDraft } from "./builder/draft.js";
+import "./builder/flow-builder.js";
+import { sentenceOf } from "./builder/summaries.js";
 import { addCompletion } from "./flow-completion.js";
 import "./flow-diagram.js";
 import "./flow-scenarios.js";
 import { CodeMirror, banner, element, request, yamlEditor } from "./yaml-editor.js";
 
-/** @typedef {{ severity: string, code: string, message: string, suggestion: string | null, line: number, column: number }} Finding */
+/** @typedef {{ severity: string, code: string, pointer: string, message: string, suggestion: string | null, line: number, column: number }} Finding */
 
 const PAUSE = 400;
 // Findings in the text. The list below it has all.
 const REMARKS_MAX = 20;
+// A tab of the browser stays with the view that was last chosen in it.
+const VIEW = "spalla-flow-view";
 
-class FlowEditor extends HTMLElement {
+export class FlowEditor extends HTMLElement {
   field = /** @type {HTMLTextAreaElement} */ (this.querySelector("#text"));
   form = /** @type {HTMLFormElement} */ (this.field.form);
   diagram = /** @type {import("./flow-diagram.js").FlowDiagram} */ (this.querySelector("flow-diagram"));
+  builder = /** @type {import("./builder/flow-builder.js").FlowBuilder} */ (this.querySelector("flow-builder"));
   editor = yamlEditor(this.field);
   /** The line of each task, as a handle of CodeMirror, which follows edits. @type {Map<string, unknown>} */
   tasks = new Map();
@@ -44,7 +50,22 @@ class FlowEditor extends HTMLElement {
       if (!isSent && this.isEdited()) event.preventDefault();
       isSent = false;
     });
+    if (!this.field.readOnly) keepDraft(this, /** @type {HTMLElement} */ (this.querySelector("[data-draft]")));
+    this.builder.start(this.editor);
+    for (const tab of this.querySelectorAll("[data-view]")) tab.addEventListener("click", () => this.showView(tab.getAttribute("data-view") ?? ""));
+    this.querySelector(".flow-bar .tabs")?.removeAttribute("hidden");
     this.showEdited();
+    this.showView(sessionStorage.getItem(VIEW) ?? "steps");
+  }
+
+  /** @param {string} view `steps` or `code`. */
+  showView(view) {
+    sessionStorage.setItem(VIEW, view);
+    for (const tab of this.querySelectorAll("[data-view]")) tab.ariaPressed = String(tab.getAttribute("data-view") === view);
+    this.builder.hidden = view === "code";
+    this.querySelector(".flow-code")?.toggleAttribute("hidden", view !== "code");
+    // Neither follows the text, or can measure itself, while it is hidden.
+    (view === "code" ? this.editor : this.builder).refresh();
     this.check();
   }
 
@@ -68,6 +89,7 @@ class FlowEditor extends HTMLElement {
     if (number !== this.number) return;
     /** @type {Finding[]} */
     const findings = result?.diagnostics ?? [];
+    this.builder.showFindings(findings);
     const verdict = result ? banner("good", this.text("good")) : banner("warn", this.text("unchecked"));
     this.querySelector(".findings")?.replaceChildren(...(findings.length > 0 ? findings.map((finding) => this.finding(finding)) : [verdict]));
     this.editor.operation(() => {
@@ -78,6 +100,7 @@ class FlowEditor extends HTMLElement {
     this.compare(result?.compared, result?.lines ?? []);
     // The list of findings has changed the height of the editor.
     this.editor.setSize();
+    if (!this.builder.hidden) return;
     if (!result?.svg) return this.diagram.outdate();
     this.tasks = new Map(Object.entries(result.task_lines ?? {}).map(([task, line]) => [task, this.editor.getLineHandle(line - 1)]));
     this.diagram.draw(result.svg);
@@ -87,7 +110,7 @@ class FlowEditor extends HTMLElement {
   /** @param {Finding} finding */
   finding(finding) {
     const { severity, code, line, column } = finding;
-    const item = banner(severity === "error" ? "bad" : "warn", sentence(finding));
+    const item = banner(severity === "error" ? "bad" : "warn", sentenceOf(finding));
     item.append(element("a", { href: `/help/flow-check#${code}`, target: "_blank" }, this.text("manual")));
     if (line) item.prepend(element("button", { type: "button", className: "small", onclick: () => this.go(line - 1, column - 1) }, `${this.text("line")} ${line}`));
     return item;
@@ -100,7 +123,7 @@ class FlowEditor extends HTMLElement {
     const length = /^[^\s,}\]]*/.exec(this.editor.getLine(line).slice(start))?.[0].length || 1;
     return [
       this.editor.markText(CodeMirror.Pos(line, start), CodeMirror.Pos(line, start + length), { className: `marked-${finding.severity}` }),
-      this.editor.addLineWidget(line, element("div", { className: `remark ${finding.severity}` }, sentence(finding)), { noHScroll: true }),
+      this.editor.addLineWidget(line, element("div", { className: `remark ${finding.severity}` }, sentenceOf(finding)), { noHScroll: true }),
     ];
   }
 
@@ -158,11 +181,6 @@ class FlowEditor extends HTMLElement {
     this.editor.setCursor(line, column);
     this.editor.scrollTo(0, this.editor.heightAtLine(line, "local") - this.editor.getScrollInfo().clientHeight / 4);
   }
-}
-
-/** @param {Finding} finding */
-function sentence({ message, suggestion }) {
-  return (suggestion ? `${message}; ${suggestion}` : message).replace(/`([^`]*)`/g, "“$1”");
 }
 
 customElements.define("flow-editor", FlowEditor);

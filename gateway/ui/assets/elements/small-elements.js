@@ -57,6 +57,12 @@ function restoreTyped() {
 }
 restoreTyped();
 
+// The draft of a flow has done its work once it is deployed, or waits for approval: see builder/draft.js.
+if (location.pathname === "/flows" && ["flow-deployed", "settings-pending"].includes(new URLSearchParams(location.search).get("done"))) {
+  localStorage.removeItem(sessionStorage.getItem("spalla-sent-draft"));
+  sessionStorage.removeItem("spalla-sent-draft");
+}
+
 // The answer to a form begins at the top of its page, and would look like a success while the refusal is further down.
 if (new URLSearchParams(location.search).has("shown") && !document.querySelector("[aria-invalid=true][autofocus]")) {
   const refusal = document.querySelector("main form [role=alert]:not([hidden]), main [role=alert]:not([hidden], [data-live] *)");

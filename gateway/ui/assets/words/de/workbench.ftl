@@ -1,7 +1,7 @@
 # The workbench of flow authors
 flow-new-help = Beginnen Sie mit einem kleinen Beispiel oder mit der Kopie eines fertigen Ablaufs. Um einen fertigen Ablauf unverändert zu nutzen, schalten Sie ihn in der Liste der fertigen Abläufe ein.
-flow-new-blank = Kleines Beispiel
-flow-new-blank-help = Fragt den Wachdienst und hält die Antwort fest.
+flow-new-blank = Leerer Ablauf
+flow-new-blank-help = Schritte einzeln hinzufügen oder eine schriftliche Anweisung einfügen.
 flow-not-deployed = Noch nicht in Betrieb
 flow-copy-help = Das ist Ihre eigene Kopie. In Betrieb läuft sie neben dem fertigen Ablauf und hat eigene Einstellungen. Behält sie das Tag „form“, verwenden die Seiten sie anstelle des fertigen Ablaufs.
 flow-rewritten = Der ursprüngliche Text dieser Fassung ist nicht gespeichert; sie erscheint deshalb ohne Kommentare.

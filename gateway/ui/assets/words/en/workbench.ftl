@@ -1,7 +1,7 @@
 # The workbench of flow authors
 flow-new-help = Begin with a small example, or with a copy of a ready flow. To use a ready flow as it is, switch it on under “Ready flows”.
-flow-new-blank = Small example
-flow-new-blank-help = Asks a guard, and records the answer.
+flow-new-blank = Empty flow
+flow-new-blank-help = Add steps one by one, or paste a written procedure.
 flow-not-deployed = Not deployed yet
 flow-copy-help = This is your own copy. Once it is deployed, it runs beside the ready flow and has its own settings. If it keeps the tag “form”, pages use it instead of the ready flow.
 flow-rewritten = The original text of this version is not stored, so it is shown without comments.

@@ -1,0 +1,105 @@
+// Draws the steps of a flow as a column of cards under the titles of their stages.
+
+import { icon, iconButton, make, word } from "./page.js";
+import { allSteps, stageOf, stepsIn } from "./steps.js";
+import { problemLine, problemsOf, summaryOf, symbolOf, targetTitle, titleOf } from "./summaries.js";
+import { isEqual, pointer } from "./values.js";
+
+/** @typedef {import("./values.js").Path} Path */
+/** @typedef {import("./steps.js").Step} Step */
+/**
+ * @typedef {object} View
+ * @property {import("./scope.js").Scope} scope
+ * @property {import("./summaries.js").Finding[]} findings
+ * @property {Path | undefined} selected
+ * @property {Set<string>} unfolded See `foldKey`.
+ * @property {(at: Path) => void} open
+ * @property {(step: Step) => void} toggle
+ * @property {((at: Path) => void) | undefined} add Not for those who may only read.
+ */
+
+// A list of at most so many steps says little until they are unfolded.
+const SHORT_LIST = 3;
+
+/** @param {Path} at */
+export function cardId(at) {
+  return `card${at.map((key) => `-${encodeURIComponent(key)}`).join("")}`;
+}
+
+/**
+ * Stays the same when steps are added or moved.
+ * @param {Step} step
+ */
+export function foldKey(step) {
+  return pointer(step.path.filter((key) => typeof key === "string"));
+}
+
+/**
+ * The steps to unfold when a flow is opened.
+ * @param {import("./values.js").Value} flow
+ * @param {Path} path
+ * @returns {string[]}
+ */
+export function unfoldedAtFirst(flow, path = ["do"]) {
+  const steps = stepsIn(flow, path);
+  const hasStages = (/** @type {Step} */ step) => step.lists.some((list) => allSteps(flow, list.path).some((inner) => stageOf(inner).title));
+  const groups = steps.length <= SHORT_LIST ? steps.filter(hasStages) : [];
+  return groups.flatMap((step) => [foldKey(step), ...step.lists.flatMap((list) => unfoldedAtFirst(flow, list.path))]);
+}
+
+/**
+ * @param {View} view
+ * @param {Path} path Of a list of steps.
+ * @returns {HTMLElement}
+ */
+export function drawList(view, path) {
+  const steps = stepsIn(view.scope.flow, path);
+  const list = make("ol", { class: "step-list" });
+  let stageTitle = "";
+  for (const [index, step] of steps.entries()) {
+    const stage = stageOf(step);
+    const target = view.scope.describe(stage.target, /^P[T\d]/.test(stage.target) ? "duration" : "field");
+    const beginsStage = stage.title !== "" && stage.title !== stageTitle;
+    const heading = beginsStage && make("div", { class: "stage-title" }, icon("flag"), make("h3", {}, stage.title), target && make("span", {}, word("target-of", { target })));
+    const before = word("add-before", { step: titleOf(step, view.scope) });
+    const add = view.add && iconButton("plus", before, { class: "add-between", onclick: () => view.add?.([...path, index]) });
+    list.append(make("li", {}, add, heading, ...drawStep(view, step)));
+    stageTitle = stage.title || stageTitle;
+  }
+  const isTop = path.length === 1;
+  const attributes = { type: "button", id: `${cardId(path)}-add`, class: isTop ? "add-last" : "add-last small", onclick: () => view.add?.([...path, steps.length]) };
+  if (view.add) list.append(make("li", {}, make("button", attributes, icon("plus"), word(isTop ? "add-step" : "add-inside"))));
+  return list;
+}
+
+/**
+ * @param {View} view
+ * @param {Step} step
+ */
+function drawStep(view, step) {
+  const { scope } = view;
+  const [id, title] = [cardId(step.at), titleOf(step, scope)];
+  const isUnfolded = view.unfolded.has(foldKey(step));
+  const problems = problemsOf(step, view.findings, scope, isUnfolded);
+  const summary = summaryOf(step, scope);
+  const notes = [
+    step.task.if !== undefined && word("only-if-note", { condition: scope.describeCondition(step.task.if) }),
+    step.task.then !== undefined && `→ ${targetTitle(step.task.then, step, scope)}`,
+  ];
+  const text = make(
+    "span",
+    { class: "step-text" },
+    make("strong", {}, title),
+    summary && make("span", { class: "muted small clip" }, summary),
+    ...notes.map((note) => note && make("span", { class: "step-note small clip" }, note)),
+  );
+  const isSelected = isEqual(view.selected, step.at);
+  const opener = make("button", { type: "button", id, class: "step-open", "aria-current": isSelected && "true", onclick: () => view.open(step.at) }, symbolOf(step, scope), text);
+  opener.dataset.at = JSON.stringify(step.at);
+  const fold = step.lists.length > 0 && iconButton("chevron-down", word("steps-of", { step: title }), { id: `${id}-fold`, "aria-expanded": String(isUnfolded), onclick: () => view.toggle(step) });
+  const card = make("div", { class: "step-card" }, opener, fold, ...problems.map(problemLine));
+  const inner = (isUnfolded ? step.lists : []).map(({ role, path }) =>
+    make("div", { class: "step-inside" }, role === "catch" && make("p", { class: "small muted" }, word("if-it-fails")), drawList(view, path)),
+  );
+  return [card, ...inner];
+}

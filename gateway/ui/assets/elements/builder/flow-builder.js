@@ -1,0 +1,341 @@
+// Shows the text in the editor as a column of cards, and changes that text through their forms. It keeps no flow of its own.
+//
+//     editor → FlowText → column and form → an edit of the FlowText → editor → /flows/preview → findings at the cards
+
+import { cardId, drawList, foldKey, unfoldedAtFirst } from "./column.js";
+import { chooseCard, pasteProcedure } from "./dialogs.js";
+import { EditRefused, FlowText } from "./flow-text.js";
+import { newTasks } from "./functions.js";
+import { drawHead, withTitle } from "./head.js";
+import { Installation } from "./installation.js";
+import { icon, iconButton, make, redraw, word } from "./page.js";
+import { Scope } from "./scope.js";
+import { Form } from "./step-form.js";
+import { allSteps, freeName, stepAt } from "./steps.js";
+import { problemLine, problemsOf, sentenceOf, symbolOf, titleOf } from "./summaries.js";
+import { isObject, valueAt } from "./values.js";
+
+/** @typedef {import("./values.js").Value} Value */
+/** @typedef {import("./values.js").Path} Path */
+/** @typedef {import("./steps.js").Step} Step */
+/** @typedef {import("./summaries.js").Finding} Finding */
+
+const UNDO_MAX = 200;
+
+export class FlowBuilder extends HTMLElement {
+  #head = this.#part(".builder-head");
+  #column = this.#part(".builder-steps");
+  #panel = this.#part(".builder-panel");
+  #status = this.#part(".builder-status");
+  #installation = new Installation();
+  /** @type {import("../yaml-editor.js").Editor} */
+  #editor = null;
+  #text = new FlowText("");
+  /** @type {Finding[]} */
+  #findings = [];
+  /** The step whose form is open. @type {Path | undefined} */
+  #selected;
+  /** @type {string[]} */
+  #openedWith = [];
+  /** @type {Set<string>} */
+  #unfolded = new Set();
+  /** Steps that were added on this page. Their names follow their titles; running entries depend on the names of all others. @type {Set<string>} */
+  #added = new Set();
+  /** @type {{ text: string, selected: Path | undefined }[]} */
+  #earlier = [];
+  /** The control of the last edit, if it was typed. One undo takes back all that was typed there. @type {string | undefined} */
+  #typedIn;
+
+  /** @param {import("../yaml-editor.js").Editor} editor */
+  async start(editor) {
+    this.#editor = editor;
+    this.#text = new FlowText(editor.getValue());
+    this.#unfolded = new Set(unfoldedAtFirst(this.#text.value));
+    this.querySelector("[data-undo]")?.addEventListener("click", () => this.#undo());
+    this.addEventListener("keydown", (event) => this.#handleKey(event));
+    await this.#installation.load(this.dataset.name ?? "", this.dataset.site ?? "");
+    editor.on("changes", () => this.hidden || this.refresh());
+    // Registers are edited in another tab.
+    window.addEventListener("focus", () => this.#reloadRegisters());
+    this.removeAttribute("aria-busy");
+    this.refresh();
+    this.#draw();
+  }
+
+  /** Takes over what was changed elsewhere, such as in the code. */
+  refresh() {
+    if (!this.#editor || this.#editor.getValue() === this.#text.text) return;
+    this.#remember();
+    this.#text = new FlowText(this.#editor.getValue());
+    this.#selected = undefined;
+    this.#findings = [];
+    this.#draw();
+  }
+
+  /** @param {Finding[]} findings Of the current text. */
+  showFindings(findings) {
+    const isSame = JSON.stringify(findings) === JSON.stringify(this.#findings);
+    this.refresh();
+    this.#findings = findings;
+    if (!isSame || findings.length > 0) this.#drawColumn();
+  }
+
+  get #scope() {
+    return new Scope(this.#text.value, this.#installation);
+  }
+
+  get #mayEdit() {
+    return !this.#editor.getOption("readOnly");
+  }
+
+  /** @param {string} selector */
+  #part(selector) {
+    return /** @type {HTMLElement} */ (this.querySelector(selector));
+  }
+
+  async #reloadRegisters() {
+    const known = () => JSON.stringify(this.#installation.lists.registers.map(({ name, title, fields }) => [name, title, fields]));
+    const before = known();
+    await this.#installation.loadRegisters();
+    if (known() !== before) this.#draw();
+  }
+
+  /**
+   * @param {(text: FlowText) => FlowText} edit
+   * @param {string} [typedIn]
+   * @param {Path | undefined | null} [selected] After the edit; `null` for none.
+   */
+  #change(edit, typedIn, selected = this.#selected) {
+    if (!this.#mayEdit) return false;
+    let changed;
+    try {
+      changed = edit(this.#text);
+    } catch (error) {
+      if (!(error instanceof EditRefused)) throw error;
+      // A text area says itself that its YAML is unfinished.
+      if (typedIn !== "step-source") redraw(this.#status, [problemLine({ severity: "error", text: word("refused") })]);
+      if (!typedIn) this.#draw();
+      return false;
+    }
+    if (!typedIn || typedIn !== this.#typedIn) this.#remember();
+    this.#typedIn = typedIn;
+    this.#selected = selected ?? undefined;
+    this.#write(changed, Boolean(typedIn));
+    return true;
+  }
+
+  /**
+   * @param {FlowText} changed
+   * @param {boolean} isTyping
+   */
+  #write(changed, isTyping) {
+    const [before, after] = [this.#text.text, changed.text];
+    let [start, end] = [0, 0];
+    const shorter = Math.min(before.length, after.length);
+    while (start < shorter && before[start] === after[start]) start += 1;
+    while (end < shorter - start && before.at(-1 - end) === after.at(-1 - end)) end += 1;
+    this.#text = changed;
+    this.#editor.replaceRange(after.slice(start, after.length - end), this.#editor.posFromIndex(start), this.#editor.posFromIndex(before.length - end));
+    this.#status.replaceChildren();
+    if (isTyping) return this.#drawColumn();
+    // Their pointers may lead to other steps now.
+    if (before !== after) this.#findings = [];
+    this.#draw();
+  }
+
+  #remember() {
+    this.#earlier = [...this.#earlier.slice(1 - UNDO_MAX), { text: this.#text.text, selected: this.#selected }];
+    this.#typedIn = undefined;
+  }
+
+  #undo() {
+    const last = this.#earlier.pop();
+    if (!last) return;
+    this.#selected = last.selected;
+    this.#typedIn = undefined;
+    this.#write(new FlowText(last.text), false);
+    if (!this.contains(document.activeElement) || this.#earlier.length === 0) this.#focusCard(this.#selected);
+  }
+
+  /** @type {import("./step-form.js").Change} */
+  #changeStep = (edit, typedIn) => {
+    const at = /** @type {Path} */ (this.#selected);
+    return this.#change((text) => {
+      const changed = edit(text, stepAt(text.value, at));
+      return typedIn === "step-source" ? changed : this.#named(changed, at);
+    }, typedIn);
+  };
+
+  /**
+   * Names a new step after its title.
+   * @param {FlowText} text
+   * @param {Path} at
+   */
+  #named(text, at) {
+    const step = stepAt(text.value, at);
+    const isTarget = JSON.stringify(text.value).includes(`"then":${JSON.stringify(step.name)}`);
+    if (!this.#added.has(step.name) || step.kind !== "call" || step.main !== step.task || isTarget) return text;
+    const others = allSteps(text.value).map(({ name }) => name).filter((name) => name !== step.name);
+    const name = freeName(titleOf(step, new Scope(text.value, this.#installation)), others);
+    this.#added.add(name);
+    return name === step.name ? text : text.rename(at, name);
+  }
+
+  /**
+   * @param {Path} at
+   * @param {Value[]} tasks
+   * @param {string} [flowTitle] For a flow that has none.
+   */
+  #insert(at, tasks, flowTitle) {
+    const scope = this.#scope;
+    const taken = allSteps(scope.flow).map(({ name }) => name);
+    const items = tasks.map((task) => {
+      const name = freeName(task.switch ? "decide" : titleOf(stepAt([{ step: task }], [0]), scope), taken);
+      taken.push(name);
+      this.#added.add(name);
+      return { [name]: task };
+    });
+    const list = at.slice(0, -1);
+    this.#openedWith = [];
+    const isAdded = this.#change((text) => {
+      const titled = flowTitle && !text.value.document?.title ? withTitle(text, flowTitle, scope, !this.dataset.name) : text;
+      return titled.set(list, (valueAt(text.value, list) ?? []).toSpliced(Number(at.at(-1)), 0, ...items));
+    }, undefined, at);
+    if (isAdded) this.#open(at);
+  }
+
+  /** @param {Path} at */
+  #paste(at) {
+    pasteProcedure(this.#scope, (tasks, title) => this.#insert(at, tasks, title));
+  }
+
+  /**
+   * @param {Path} at
+   * @param {number} by 1 or -1.
+   */
+  #move(at, by) {
+    const [list, index] = [at.slice(0, -1), Number(at.at(-1))];
+    if (valueAt(this.#text.value, [...list, index + by]) === undefined) return undefined;
+    const moved = [...list, index + by];
+    return this.#change((text) => text.swap(list, Math.min(index, index + by)), undefined, this.#selected ? moved : null) ? moved : undefined;
+  }
+
+  /** @param {Path} at */
+  #remove(at) {
+    const title = titleOf(stepAt(this.#text.value, at), this.#scope);
+    if (!this.#change((text) => text.set(at, undefined), undefined, null)) return;
+    this.#status.replaceChildren(word("removed", { step: title }));
+    this.#focusCard(at);
+  }
+
+  /** @param {Path} at */
+  #open(at) {
+    this.#selected = at;
+    this.#typedIn = undefined;
+    this.#openedWith = Object.keys(stepAt(this.#text.value, at).main.with ?? {});
+    this.#panel.replaceChildren();
+    this.#draw();
+    document.getElementById(cardId(at))?.scrollIntoView({ block: "nearest" });
+    this.#part("#step-title").focus({ preventScroll: true });
+  }
+
+  #close() {
+    const at = this.#selected;
+    this.#selected = undefined;
+    this.#draw();
+    this.#focusCard(at);
+  }
+
+  /** @param {Path} at If there is no card, the button at the end of its list gets the focus. */
+  #focusCard(at = ["do", 0]) {
+    (document.getElementById(cardId(at)) ?? document.getElementById(`${cardId(at.slice(0, -1))}-add`))?.focus();
+  }
+
+  /** @param {KeyboardEvent} event */
+  #handleKey(event) {
+    const target = /** @type {HTMLElement} */ (event.target);
+    const at = target.dataset.at ? JSON.parse(target.dataset.at) : undefined;
+    const by = { ArrowUp: -1, ArrowDown: 1 }[event.key];
+    const cards = [...this.querySelectorAll("button")].filter((button) => button.dataset.at);
+    if (event.key === "z" && (event.ctrlKey || event.metaKey) && !target.matches("input, textarea, [contenteditable]")) this.#undo();
+    else if (event.key === "Escape" && this.#selected) this.#close();
+    else if (at && by && event.altKey) this.#focusCard(this.#move(at, by) ?? at);
+    else if (at && by) cards[cards.findIndex((card) => card === target) + by]?.focus();
+    else if (at && event.key === "Delete") this.#remove(at);
+    else return;
+    event.preventDefault();
+  }
+
+  #draw() {
+    if (this.hasAttribute("aria-busy")) return;
+    const isFlow = isObject(this.#text.value);
+    if (this.#selected && valueAt(this.#text.value, this.#selected) === undefined) this.#selected = undefined;
+    const head = isFlow ? drawHead(this.#scope, !this.dataset.name, (edit, typedIn) => this.#change(edit, typedIn)) : [];
+    redraw(this.#head, [isFlow && make("fieldset", { class: "two-fields card", disabled: !this.#mayEdit }, ...head)]);
+    this.#drawForm();
+    this.#drawColumn();
+  }
+
+  #drawColumn() {
+    if (this.hasAttribute("aria-busy")) return;
+    const scope = this.#scope;
+    this.querySelector("[data-undo]")?.toggleAttribute("disabled", this.#earlier.length === 0);
+    const steps = scope.flow?.do ?? [];
+    if (!isObject(scope.flow) || !Array.isArray(steps)) return redraw(this.#column, [make("p", { class: "banner warn" }, icon("code"), make("span", {}, word("unreadable")))]);
+    const toggle = (/** @type {Step} */ step) => {
+      if (!this.#unfolded.delete(foldKey(step))) this.#unfolded.add(foldKey(step));
+      this.#drawColumn();
+    };
+    const add = (/** @type {Path} */ at) => chooseCard((card) => this.#insert(at, newTasks(card)), () => this.#paste(at));
+    const view = { scope, findings: this.#findings, selected: this.#selected, unfolded: this.#unfolded, toggle, open: this.#open.bind(this), add: this.#mayEdit ? add : undefined };
+    const general = this.#findings.filter(({ pointer }) => !pointer.startsWith("/do/") && (pointer !== "/do" || steps.length > 0));
+    const paste = make("button", { type: "button", class: "plain", onclick: () => this.#paste(["do", 0]) }, icon("clipboard-paste"), word("paste"));
+    const problems = general.map((finding) => problemLine({ severity: finding.severity, text: sentenceOf(finding) }));
+    redraw(this.#column, [...problems, drawList(view, ["do"]), steps.length === 0 && this.#mayEdit && paste]);
+    this.#markForm();
+  }
+
+  #drawForm() {
+    const at = this.#selected;
+    this.#panel.classList.toggle("is-open", Boolean(at));
+    if (!at) return redraw(this.#panel, [make("div", { class: "empty" }, icon("workflow"), word(this.#text.value?.do?.length > 0 ? "no-selection" : "no-steps"))]);
+    const [scope, step] = [this.#scope, stepAt(this.#text.value, at)];
+    const settingsAddress = this.dataset.name ? `/flows/settings/${this.dataset.name}?${new URLSearchParams({ site: this.dataset.site ?? "" })}` : "";
+    const form = new Form({ step, scope, text: this.#text, change: this.#changeStep, openedWith: this.#openedWith, settingsAddress });
+    const actions = [
+      iconButton("arrow-up", word("move-up"), { id: "step-up", onclick: () => this.#move(at, -1) }),
+      iconButton("arrow-down", word("move-down"), { id: "step-down", onclick: () => this.#move(at, 1) }),
+      iconButton("trash-2", word("remove"), { onclick: () => this.#remove(at) }),
+    ];
+    const title = make("h2", { id: "step-title", tabindex: -1 });
+    const header = make("header", {}, symbolOf(step, scope), title, ...(this.#mayEdit ? actions : []), iconButton("x", word("close"), { onclick: () => this.#close() }));
+    const body = make("fieldset", { class: "step-form", disabled: !this.#mayEdit }, ...form.draw());
+    if (!this.#mayEdit) for (const box of body.querySelectorAll("[role=textbox]")) Object.assign(box, { contentEditable: "false", ariaReadOnly: "true" });
+    for (const { id } of this.#panel.querySelectorAll("details[open]")) body.querySelector(`#${id}`)?.setAttribute("open", "");
+    // The text of the step and its other controls show the same values, so each is drawn anew before the user turns to it.
+    body.addEventListener("focusin", ({ target }) => {
+      const isSource = /** @type {HTMLElement} */ (target).id === "step-source";
+      if (!this.#typedIn || isSource === (this.#typedIn === "step-source")) return;
+      this.#typedIn = undefined;
+      this.#draw();
+    });
+    redraw(this.#panel, [header, body]);
+  }
+
+  /** Updates the title and the problems in the form, without touching the control in which the user types. */
+  #markForm() {
+    if (!this.#selected) return;
+    const [scope, step] = [this.#scope, stepAt(this.#text.value, this.#selected)];
+    this.#part("#step-title").textContent = titleOf(step, scope);
+    const problems = problemsOf(step, this.#findings, scope, false);
+    for (const shown of this.#panel.querySelectorAll("[data-finding]")) shown.remove();
+    for (const field of this.#panel.querySelectorAll("[data-argument]")) {
+      const own = problems.filter(({ argument }) => argument === field.getAttribute("data-argument"));
+      field.querySelector("select, input, textarea, [role=textbox]")?.setAttribute("aria-invalid", String(own.some(({ severity }) => severity === "error")));
+      field.append(...own.map((problem) => make("div", { "data-finding": true }, problemLine(problem))));
+      if (own.length > 0) field.closest("details")?.setAttribute("open", "");
+    }
+  }
+}
+
+customElements.define("flow-builder", FlowBuilder);

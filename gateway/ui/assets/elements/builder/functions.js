@@ -1,0 +1,105 @@
+// What the schemas of functions do not say: on which card a function is offered, which picker an argument takes, and what a call returns.
+//
+// A function that is missing here still gets a form, from its schema alone.
+
+/** @typedef {import("./values.js").Value} Value */
+
+/** @type {Record<string, { symbol: string, calls: string[] }>} The cards that "+" offers. The first function is the default. */
+export const CARDS = {
+  ask: { symbol: "user-check", calls: ["human.task", "human.approval"] },
+  wait: { symbol: "hourglass", calls: ["entry.wait-for-arrival", "entry.wait-for-measurement", "entry.wait-until", "wait"] },
+  operate: { symbol: "door-open", calls: ["device.command", "device.read"] },
+  system: { symbol: "plug", calls: [] },
+  reserve: { symbol: "square-parking", calls: ["resource.allocate", "resource.release", "resource.releaseAll"] },
+  access: { symbol: "key-round", calls: ["credential.issue", "access.grant", "access.revoke", "credential.revoke", "access.addMember", "access.removeMember"] },
+  message: { symbol: "send", calls: ["notify.send", "notify.broadcast"] },
+  decide: { symbol: "split", calls: [] },
+};
+
+/** @type {Record<string, string>} For the other functions, by the first part of their names. */
+export const SYMBOLS = { entry: "database", visit: "id-card", audit: "scroll-text", sheet: "file-spreadsheet", access: "lock", device: "cpu" };
+
+/** @type {Record<string, string[]>} The arguments that a form begins with. Others follow if they are required or set, or else under "More". */
+export const MAIN_ARGUMENTS = {
+  "human.task": ["title", "to", "checks", "show", "ask", "due", "escalate"],
+  "human.approval": ["question", "to", "show", "due", "escalate"],
+  "entry.wait-for-arrival": ["device", "when", "match", "during", "otherwise"],
+  "entry.wait-for-measurement": ["device", "when", "value", "save", "match", "above", "otherwise"],
+  "entry.wait-until": ["until", "plus"],
+  "device.command": ["target", "command"],
+  "device.read": ["target", "property"],
+  "resource.allocate": ["pool", "period", "queue"],
+  "credential.issue": ["holder", "validFrom", "validUntil"],
+  "access.grant": ["area", "credential"],
+  "access.revoke": ["credential"],
+  "notify.send": ["to", "data"],
+  "notify.broadcast": ["audience", "data"],
+  "visit.update": ["state", "visitor"],
+};
+
+/** @type {Record<string, string>} By `function/argument`, or else by argument. They do not apply to the operations of connectors. */
+const PICKERS = {
+  to: "recipient", otherwise: "recipient", escalate: "recipients", show: "fields", ask: "fields", checks: "lines",
+  due: "duration", escalateAfter: "duration", callAfter: "duration", every: "duration", early: "duration", late: "duration", plus: "duration",
+  maxAge: "duration", "human.task/until": "duration", within: "duration",
+  target: "device", device: "device", doors: "doors", targets: "doors", "device.list/doors": "", command: "command", when: "event",
+  value: "reading", property: "reading", match: "field", save: "field", during: "time-field", "entry.wait-until/until": "time-field",
+  validFrom: "time", validUntil: "time", "access.grant/from": "time", "access.grant/until": "time",
+  pool: "pool", area: "area", register: "register", person: "person", period: "period", credential: "pass",
+  "entry.save-values/values": "pairs", "entry.find-one/where": "pairs", "entry.find-all/where": "pairs",
+};
+
+/** @type {Record<string, string[]>} The parts of results that are of use in a field or a condition. */
+export const RESULTS = {
+  "human.task": ["ok", "notOk", "by"],
+  "human.approval": ["choice", "comment", "by"],
+  "device.read": ["value"],
+  "resource.allocate": ["unit"],
+  "credential.issue": ["credentialId"],
+  "entry.find-one": ["found", "id"],
+  "access.findPerson": ["id", "name", "active"],
+  "notify.send": ["delivered"],
+  "sheet.appendRow": ["row"],
+};
+
+/** The schema allows any `data`, but mails and text messages are made of these two. */
+export const MESSAGE = { type: "object", properties: { subject: { type: "string" }, text: { type: "string" } } };
+
+/** The card "give access" keeps its pass here, for later steps. */
+export const PASS = "$context.pass";
+
+/**
+ * @param {string} call
+ * @param {string} argument
+ */
+export function pickerOf(call, argument) {
+  return PICKERS[`${call}/${argument}`] ?? PICKERS[argument] ?? "";
+}
+
+/** @param {string} call */
+export function cardOf(call) {
+  return Object.keys(CARDS).find((card) => CARDS[card].calls.includes(call)) ?? "system";
+}
+
+/**
+ * A new task for a function. The user fills in the rest.
+ * @param {string} call
+ * @returns {Value}
+ */
+export function newTask(call) {
+  if (call === "wait") return { wait: "PT10M" };
+  if (call === "credential.issue") return { call, export: { as: "$context + { pass: . }" } };
+  if (call === "access.grant") return { call, with: { credential: `\${ ${PASS}.credentialId }` } };
+  if (call === "resource.allocate") return { call, with: { queue: "fifo" } };
+  return call.startsWith("notify.") ? { call, with: { template: "message" } } : { call };
+}
+
+/**
+ * @param {string} card
+ * @returns {Value[]}
+ */
+export function newTasks(card) {
+  // The empty condition keeps the flow from being deployed until it has one.
+  if (card === "decide") return [{ switch: [{ case1: { when: "", then: "end" } }, { otherwise: { then: "continue" } }] }];
+  return CARDS[card].calls.slice(0, card === "access" ? 2 : 1).map(newTask).concat(card === "system" ? [{ call: "" }] : []);
+}

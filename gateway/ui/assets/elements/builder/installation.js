@@ -1,0 +1,108 @@
+// What a flow can name in this installation, read from the public API. Whatever the user may not read stays empty.
+
+import { request } from "../yaml-editor.js";
+
+/** @typedef {import("./values.js").Value} Value */
+/** @typedef {{ name: string, title: string, connector: string, operations: Record<string, Value> }} Connection */
+
+// A list to choose from is of no use beyond this length.
+const PAGE_SIZE = 1000;
+const PAGES_MAX = 3;
+
+export class Installation {
+  /** The arguments of each function of the catalogue, as a JSON Schema with its title. @type {Map<string, Value>} */
+  functions = new Map();
+  /** Rows of the API, by the name of their list. @type {Record<string, Value[]>} */
+  lists = { roles: [], people: [], devices: [], pools: [], areas: [], flows: [], registers: [] };
+  /** @type {Map<string, Value>} */
+  profiles = new Map();
+  /** @type {Connection[]} */
+  connections = [];
+  /** The values of the settings of the opened flow, in the user's building. @type {Record<string, Value>} */
+  settings = {};
+
+  /**
+   * @param {string} flow `namespace/name`, or empty for a new flow.
+   * @param {string} site
+   */
+  async load(flow, site) {
+    const lists = ["roles", "people", "devices", "pools", "areas", "flows"].map(async (name) => (this.lists[name] = await readList(name)));
+    await Promise.all([...lists, this.loadRegisters(), this.#loadFunctions(), this.#loadConnections(), this.#loadSettings(flow, site)]);
+    const profiles = new Set(this.lists.devices.map((device) => device.profile));
+    await Promise.all([...profiles].map(async (name) => this.profiles.set(name, await readResource("profile", name))));
+  }
+
+  async loadRegisters() {
+    const answer = await request("/api/v1/registers");
+    this.lists.registers = answer?.data ?? this.lists.registers;
+  }
+
+  /**
+   * The commands, events or readings of a device, by name.
+   * @param {string} id
+   * @param {"commands" | "events" | "state"} part
+   * @returns {Record<string, Value>}
+   */
+  abilities(id, part) {
+    const profile = this.profiles.get(this.lists.devices.find((device) => device.id === id)?.profile);
+    return Object.assign({}, ...(profile?.capabilities ?? []).map((/** @type {Value} */ capability) => capability[part]));
+  }
+
+  async #loadFunctions() {
+    const schema = await request("/flows/schema");
+    for (const [key, definition] of Object.entries(schema?.definitions ?? {})) {
+      if (key.startsWith("with.")) this.functions.set(key.slice(5), { ...withoutExpressions(definition), title: definition.description.replace(/^.*?: |\.$/g, "") });
+    }
+  }
+
+  // `/connections` needs a permission that authors of flows do not have.
+  async #loadConnections() {
+    const read = async (/** @type {Value} */ { name, title, connector }) => {
+      const declared = await readResource("connector", connector);
+      return { name, title: title || `${declared?.title ?? connector} (${name})`, connector, operations: declared?.operations ?? {} };
+    };
+    this.connections = await Promise.all((await readList("resources/connection")).map(read));
+  }
+
+  /**
+   * @param {string} flow
+   * @param {string} site
+   */
+  async #loadSettings(flow, site) {
+    const answer = flow ? await request(`/api/v1/flows/${flow}/settings?${new URLSearchParams({ site })}`) : null;
+    for (const { name, value, inherited } of answer?.data.settings ?? []) this.settings[name] = value ?? inherited;
+  }
+}
+
+/** @param {string} path */
+async function readList(path) {
+  const rows = [];
+  const query = new URLSearchParams({ limit: String(PAGE_SIZE) });
+  for (let page = 0; page < PAGES_MAX; page++) {
+    const answer = await request(`/api/v1/${path}?${query}`);
+    rows.push(...(answer?.data ?? []));
+    if (!answer?.next) break;
+    query.set("after", answer.next);
+  }
+  return rows;
+}
+
+/**
+ * @param {string} kind
+ * @param {string} name
+ */
+async function readResource(kind, name) {
+  return (await request(`/api/v1/resources/${kind}/${encodeURIComponent(name)}`))?.data;
+}
+
+/**
+ * The schema for editors allows an expression in place of each value.
+ * @param {Value} schema
+ * @returns {Value}
+ */
+function withoutExpressions(schema) {
+  const plain = { ...(schema.anyOf?.[1]?.$ref === "#/definitions/expression" ? schema.anyOf[0] : schema) };
+  if (plain.items) plain.items = withoutExpressions(plain.items);
+  if (plain.properties) plain.properties = Object.fromEntries(Object.entries(plain.properties).map(([name, one]) => [name, withoutExpressions(one)]));
+  return plain;
+}

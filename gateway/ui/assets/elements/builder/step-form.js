@@ -1,0 +1,242 @@
+// The form of a step: what it does, its stage, its condition, where its result goes, and what happens if it is slow or fails.
+
+import { TIME_TYPES, argumentControls } from "./arguments.js";
+import { conditionControl } from "./conditions.js";
+import { duration, grouped, labelled, line, select, sourceText } from "./controls.js";
+import { readParts, writeParts } from "./expressions.js";
+import { CARDS, cardOf, newTask } from "./functions.js";
+import { icon, make, word } from "./page.js";
+import { allSteps, freeName, rewrap, stageOf, stepsIn } from "./steps.js";
+import { casesOf, functionTitle, targetTitle, titleOf } from "./summaries.js";
+import { isObject, sentenceCase, valueAt, withValue } from "./values.js";
+
+/** @typedef {import("./values.js").Value} Value */
+/** @typedef {import("./values.js").Path} Path */
+/** @typedef {import("./steps.js").Step} Step */
+/** @typedef {import("./controls.js").Binding} Binding */
+/** @typedef {import("./flow-text.js").FlowText} FlowText */
+/** @typedef {(edit: (text: FlowText, step: Step) => FlowText, typedIn?: string) => boolean} Change `typedIn`: the id of a control. */
+
+const RETRY = { delay: "PT1M", limit: { attempt: { count: 3 } } };
+const KEPT_WITH_ANOTHER_ACTION = ["if", "metadata", "then", "timeout"];
+
+export class Form {
+  /**
+   * @param {object} parts
+   * @param {Step} parts.step As it was when the form was drawn. An edit gets the current one.
+   * @param {import("./scope.js").Scope} parts.scope
+   * @param {FlowText} parts.text
+   * @param {Change} parts.change
+   * @param {string[]} parts.openedWith The arguments that had a value when the card was opened. They are not folded away.
+   * @param {string} parts.settingsAddress Empty for a flow that is not deployed.
+   */
+  constructor({ step, scope, text, change, openedWith, settingsAddress }) {
+    this.step = step;
+    this.scope = scope;
+    this.text = text;
+    this.change = change;
+    this.openedWith = openedWith;
+    this.settingsAddress = settingsAddress;
+  }
+
+  /** @returns {import("./page.js").Child[]} */
+  draw() {
+    const { step, scope } = this;
+    const { kind, call } = step;
+    const { main, more } = kind === "call" && call && call !== "http" ? argumentControls(this) : { main: [], more: [] };
+    const isText = call === "http" || (step.lists.length === 0 && !["call", "switch", "wait"].includes(kind));
+    if (kind === "unknown") return [this.#source()];
+    return [
+      this.text.isShared(step.at) && make("p", { class: "banner small" }, icon("link"), make("span", {}, word("shared"))),
+      call.startsWith("entry.wait") && !scope.register && make("p", { class: "banner warn small" }, icon("info"), make("span", {}, word("needs-register"))),
+      isText ? this.#source() : (kind === "call" || kind === "wait") && this.#action(),
+      kind === "wait" && duration(this.bindMain(["wait"], word("how-long")), [], scope.describe(step.main.wait)),
+      ...(kind === "switch" ? this.#cases() : main),
+      more.length > 0 && folded("more", word("more"), ...more),
+      kind === "call" && this.#results(),
+      this.#settings(),
+      make("hr", {}),
+      this.#stage(),
+      kind !== "switch" && conditionControl(this.#bind("if", word("only-if"), (one) => [...one.path, "if"]), this, word("always")),
+      !["switch", "wait", "set", "raise"].includes(kind) && this.#timeLimit(),
+      kind === "call" && this.#failure(),
+      kind !== "switch" && step.task.then !== undefined && this.#then(this.#bind("then", word("then"), (one) => [...one.path, "then"])),
+      !isText && folded("source", word("source"), this.#source()),
+    ];
+  }
+
+  /**
+   * @param {Path} path Below the call.
+   * @param {string} label
+   */
+  bindMain(path, label) {
+    return this.#bind(path.join("-"), label, (step) => [...step.mainPath, ...path]);
+  }
+
+  /**
+   * @param {string} name
+   * @param {string} label
+   * @param {(step: Step) => Path} pathOf A new step changes its name, and so its path, while its title is typed.
+   * @returns {Binding}
+   */
+  #bind(name, label, pathOf) {
+    const id = `step-${name.replace(/\s/g, "_")}`;
+    const write = (/** @type {Value} */ value, isTyping = false) => this.change((text, step) => text.set(pathOf(step), value), isTyping ? id : undefined);
+    return { id, label, value: valueAt(this.scope.flow, pathOf(this.step)), write };
+  }
+
+  /** Which function of its card the step calls. */
+  #action() {
+    const { step, scope } = this;
+    const current = step.kind === "wait" ? "wait" : step.call;
+    const card = cardOf(current);
+    const choice = (/** @type {string} */ call, /** @type {string | undefined} */ group = undefined) => ({ value: call, title: functionTitle(call, scope), group });
+    const ofSetting = scope.settings[current.split(".")[0]];
+    const systems = ofSetting ? [{ ...scope.connection(current), name: current.split(".")[0], title: ofSetting.title }] : scope.installation.connections;
+    const operations = systems.flatMap(({ name, title, operations = {} }) => Object.keys(operations).map((operation) => choice(`${name}.${operation}`, title)));
+    const others = [...scope.installation.functions.keys()].filter((call) => cardOf(call) === "system").map((call) => choice(call, "Spalla"));
+    const choices = card === "system" ? [...operations, ...others] : CARDS[card].calls.map((call) => choice(call));
+    const binding = { id: "step-action", label: word("action"), value: current, write: (/** @type {string} */ call) => this.change((text, one) => this.#withAction(text, one, call)) };
+    const lacksSystems = current === "" && operations.length === 0;
+    return labelled(binding, select(binding, choices, { empty: null, current: functionTitle(current, scope) }), lacksSystems && make("p", { class: "hint" }, word("no-systems")));
+  }
+
+  /**
+   * Keeps the arguments that the other function has too.
+   * @param {FlowText} text
+   * @param {Step} step
+   * @param {string} call
+   */
+  #withAction(text, step, call) {
+    const task = newTask(call);
+    const { properties } = this.scope.argumentsOf({ ...step, call, main: task });
+    const given = isObject(step.main.with) ? step.main.with : {};
+    const renamed = step.call.startsWith("human.") ? { title: given.question, question: given.title, ...given } : given;
+    const kept = Object.entries(renamed).filter(([name, value]) => name in properties && value !== undefined);
+    if (kept.length > 0) task.with = { ...task.with, ...Object.fromEntries(kept) };
+    // What is exported from the result of one function means nothing for another.
+    const rest = Object.entries(step.main).filter(([key]) => KEPT_WITH_ANOTHER_ACTION.includes(key));
+    const main = { ...Object.fromEntries(rest), ...task };
+    const changed = step.main === step.task ? { ...step, task: main, main } : { ...step, main };
+    return text.set(step.path, rewrap(changed, {}, call === "wait" ? undefined : step.task.catch));
+  }
+
+  #cases() {
+    const cases = casesOf(this.step);
+    const setCases = (/** @type {(items: Value[]) => Value[]} */ edit) => this.change((text, step) => text.set([...step.path, "switch"], edit(step.main.switch)));
+    const rows = cases.map(({ name, when }, index) => {
+      const then = this.bindMain(["switch", index, name, "then"], word(when === undefined ? "otherwise" : "then"));
+      if (when === undefined) return this.#then(then);
+      const bound = this.bindMain(["switch", index, name, "when"], word("if"));
+      const condition = conditionControl({ ...bound, write: (value, isTyping) => bound.write(value ?? "", isTyping) }, this, word("choose"));
+      const remove = make("button", { type: "button", class: "plain small", onclick: () => setCases((items) => items.toSpliced(index, 1)) }, icon("trash-2"), word("remove-case"));
+      return make("div", { class: "stack nested" }, condition, this.#then(then), cases.filter((one) => one.when !== undefined).length > 1 && remove);
+    });
+    const added = { [freeName("case", cases.map(({ name }) => name))]: { when: "", then: "end" } };
+    const place = cases.findLastIndex(({ when }) => when !== undefined) + 1;
+    const add = make("button", { type: "button", class: "small", id: "step-add-case", onclick: () => setCases((items) => items.toSpliced(place, 0, added)) }, icon("plus"), word("add-case"));
+    return rows.toSpliced(place, 0, make("div", {}, add));
+  }
+
+  /** @param {Binding} binding */
+  #then(binding) {
+    const { step, scope } = this;
+    const siblings = stepsIn(scope.flow, step.at.slice(0, -1)).map(({ name }) => name).filter((name) => name !== step.name);
+    const targets = ["continue", "end", ...(step.at.length > 2 ? ["exit"] : []), ...siblings];
+    return labelled(binding, select(binding, targets.map((value) => ({ value, title: targetTitle(value, step, scope) })), { empty: null }));
+  }
+
+  #results() {
+    const { step, scope } = this;
+    const results = step.main.output ? [] : scope.results(step);
+    const fields = scope.fields().filter(({ formula }) => !formula).map(({ name }) => ({ value: name, title: scope.fieldTitle(name) }));
+    if (results.length === 0 || fields.length === 0) return undefined;
+    const rows = results.map(({ reference, title }, index) => {
+      const isThis = (/** @type {Value} */ value) => readParts(value)?.some((part) => typeof part === "object" && part.reference === reference);
+      const value = Object.keys(step.saves).find((name) => isThis(step.saves[name]));
+      const write = (/** @type {string | undefined} */ field) => this.change((text, one) => {
+        const saves = Object.fromEntries(Object.entries(one.saves).filter(([name]) => name !== value));
+        if (field) saves[field] = writeParts([{ reference }]);
+        return text.set(one.path, rewrap(one, saves, one.task.catch));
+      });
+      const binding = { id: `step-result-${index}`, label: word("save-in", { name: title }), value, write };
+      return labelled({ ...binding, label: title }, select(binding, fields, { empty: word("not-saved") }));
+    });
+    const section = folded("results", word("save-result"), make("div", { class: "results-to-fields" }, ...rows));
+    section.open = Object.keys(step.saves).length > 0;
+    return section;
+  }
+
+  #settings() {
+    const { step, scope } = this;
+    const functions = [step, ...step.lists.flatMap(({ path }) => allSteps(scope.flow, path))].map(({ call }) => scope.flow.use?.functions?.[call]);
+    const named = [...JSON.stringify([step.task, functions]).matchAll(/\$settings\.(\w+)/g)].map(([, name]) => name);
+    const used = [...new Set([step.call.split(".")[0], ...named])].filter((name) => Object.hasOwn(scope.settings, name));
+    const rows = used.map((name) => {
+      const title = scope.referenceTitle(`$settings.${name}`);
+      const value = scope.describe(scope.installation.settings[name], scope.settings[name]?.format);
+      const link = this.settingsAddress ? make("a", { href: this.settingsAddress }, title) : title;
+      return make("li", {}, icon("settings-2"), make("span", {}, link), value && make("span", { class: "muted clip" }, value));
+    });
+    return rows.length > 0 && grouped(word("group-settings"), make("ul", { class: "step-settings" }, ...rows));
+  }
+
+  #stage() {
+    const { step, scope } = this;
+    const stage = stageOf(step);
+    const bind = (/** @type {"title" | "target"} */ key, /** @type {string} */ label) => {
+      const id = `step-stage-${key}`;
+      const write = (/** @type {Value} */ value, isTyping = false) => this.change((text, one) => {
+        const { path, milestone } = stageOf(one);
+        const changed = withValue(typeof milestone === "string" ? { title: milestone } : milestone, [key], value);
+        const isOnlyTitle = changed && Object.keys(changed).join() === "title" && !isObject(milestone);
+        return text.set(path, isOnlyTitle ? changed.title : changed);
+      }, isTyping ? id : undefined);
+      return { id, label, value: stage[key], write };
+    };
+    const title = bind("title", word("stage"));
+    const suggestions = [...new Set(allSteps(scope.flow).map((one) => stageOf(one).title))].filter((one) => one && one !== stage.title);
+    const times = scope.fields().filter(({ type }) => TIME_TYPES.includes(type)).map(({ name }) => ({ value: name, title: scope.fieldTitle(name) }));
+    const target = Boolean(scope.register) && duration(bind("target", word("target")), times, sentenceCase(stage.target ?? ""));
+    return make("div", { class: "two-fields" }, labelled(title, line(title, { suggestions })), target);
+  }
+
+  #timeLimit() {
+    const control = duration(this.bindMain(["timeout", "after"], word("too-long")), [], word("formula"));
+    // A named timeout is declared under `use`.
+    if (typeof this.step.main.timeout === "string") return undefined;
+    control.append(make("p", { class: "hint" }, word("too-long-hint")));
+    return control;
+  }
+
+  #failure() {
+    const { step, scope } = this;
+    const handler = step.task.catch;
+    const keys = Object.keys(handler ?? {}).join();
+    const value = handler === undefined ? "stop" : ({ do: "go-on", retry: "retry" }[keys] ?? "own");
+    const write = (/** @type {string} */ mode) => this.change((text, one) => {
+      const note = { call: "audit.note", with: { subject: "${ $workflow.id }", text: writeParts([word("failed-note", { step: titleOf(one, scope) })]) } };
+      const chosen = { retry: { retry: RETRY }, "go-on": { do: [{ [`${one.name}Failed`]: note }] } }[mode];
+      return text.set(one.path, rewrap(one, one.saves, chosen));
+    });
+    // Repeating a question or an opening is for a person to decide.
+    const mayRetry = Boolean(scope.operation(step.call)) && !scope.operation(step.call).opens;
+    const choices = ["stop", ...(mayRetry ? ["retry"] : []), "go-on"].map((mode) => ({ value: mode, title: word(`failure-${mode}`) }));
+    const binding = { id: "step-failure", label: word("if-it-fails"), value, write };
+    return labelled(binding, select(binding, choices, { empty: null, current: word("failure-own") }));
+  }
+
+  #source() {
+    const id = "step-source";
+    return sourceText({ id, label: word("source-label") }, this.text.source(this.step.at), (typed) => this.change((text, step) => text.withSource(step.at, typed), id));
+  }
+}
+
+/**
+ * @param {string} name
+ * @param {string} title
+ * @param {HTMLElement[]} children
+ */
+function folded(name, title, ...children) {
+  return make("details", { id: `step-${name}-section` }, make("summary", {}, title), make("div", { class: "stack" }, ...children));
+}

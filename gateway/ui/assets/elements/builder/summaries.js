@@ -1,0 +1,176 @@
+// What a card says about its step: a symbol, a title, one line, and what is wrong with it.
+
+import { CARDS, MAIN_ARGUMENTS, SYMBOLS, cardOf, pickerOf } from "./functions.js";
+import { icon, knownWord, logo, make, word } from "./page.js";
+import { allSteps, stageOf, stepsIn } from "./steps.js";
+import { isObject, pointer, sentenceCase } from "./values.js";
+
+/** @typedef {import("./values.js").Value} Value */
+/** @typedef {import("./steps.js").Step} Step */
+/** @typedef {import("./scope.js").Scope} Scope */
+/** @typedef {{ severity: string, code: string, pointer: string, message: string, suggestion: string | null }} Finding */
+/** @typedef {{ severity: string, text: string, argument?: string }} Problem */
+
+/** @type {Record<string, string>} */
+const KIND_SYMBOLS = { do: "list-checks", try: "life-buoy", fork: "git-fork", for: "repeat", switch: "split", wait: "hourglass", listen: "radio", emit: "megaphone", raise: "ban" };
+// These are in the title of their card, or say nothing to a reader.
+const UNSUMMARISED = ["title", "question", "template", "command", "target", "device", "when", "value", "match", "queue", "credential", "show", "escalate", "otherwise", "above"];
+
+/**
+ * @param {Step} step
+ * @param {Scope} scope
+ */
+export function symbolOf({ kind, call }, scope) {
+  const card = kind === "call" ? cardOf(call) : { switch: "decide", wait: "wait" }[kind];
+  const isOwn = call in (scope.flow.use?.functions ?? {});
+  const other = isOwn ? "workflow" : SYMBOLS[call.split(".")[0]];
+  const name = (card === "system" && other) || (card ? CARDS[card].symbol : (KIND_SYMBOLS[kind] ?? "code"));
+  const tone = card === "system" && other ? "other" : (card ?? "other");
+  return logo(scope.connection(call)?.connector ?? "") ?? make("span", { class: `avatar system step-${tone}` }, icon(name));
+}
+
+/**
+ * @param {string} call
+ * @param {Scope} scope
+ * @returns {string}
+ */
+export function functionTitle(call, scope) {
+  return knownWord(`call-${call}`) ?? scope.installation.functions.get(call)?.title ?? scope.operation(call)?.title ?? sentenceCase(call.split(".").at(-1) ?? "");
+}
+
+/**
+ * @param {string} call
+ * @param {string} name
+ * @param {Value} [schema]
+ * @returns {string}
+ */
+export function argumentTitle(call, name, schema) {
+  return knownWord(`argument-${call}-${name}`) ?? knownWord(`argument-${name}`) ?? (schema?.title?.length < 40 ? schema.title : sentenceCase(name));
+}
+
+/**
+ * @param {Step} step
+ * @param {Scope} scope
+ * @returns {string}
+ */
+export function titleOf(step, scope) {
+  const { kind, call, name } = step;
+  const given = step.main.with ?? {};
+  const device = scope.describe(given.device ?? given.target, "device");
+  if (kind === "wait" && scope.describe(step.main.wait, "duration")) return word("title-wait", { time: scope.describe(step.main.wait, "duration") ?? "" });
+  if (kind === "switch" && /^decide\d*$/.test(name)) return word("card-decide");
+  if (kind !== "call") return sentenceCase(name) || word("kind-unknown");
+  if (call === "") return word("card-system");
+  if (call.startsWith("human.")) return (scope.describe(given.title ?? given.question) ?? sentenceCase(name)) || word("card-ask");
+  if (call === "device.command" && device && given.command) return `${device}: ${scope.describe(given.command, "choice") ?? word("formula")}`;
+  if (call.startsWith("entry.wait-for") && device) return word("title-wait-for", { device });
+  return call === "http" ? sentenceCase(name) : functionTitle(call, scope);
+}
+
+/**
+ * @param {Step} step
+ * @param {Scope} scope
+ */
+export function summaryOf(step, scope) {
+  const { kind, call, main } = step;
+  if (kind === "switch") return casesOf(step).filter(({ when }) => when).map(({ when, then }) => `${scope.describeCondition(when)} → ${targetTitle(then, step, scope)}`).join(" · ");
+  if (kind !== "call") {
+    const inner = step.lists.flatMap((list) => allSteps(scope.flow, list.path));
+    const stages = new Set(inner.map((one) => stageOf(one).title).filter(Boolean));
+    return [word(main.fork?.compete ? "kind-race" : `kind-${kind}`), ...stages].join(" · ");
+  }
+  const isCatalogue = scope.installation.functions.has(call);
+  const given = isObject(main.with) ? main.with : {};
+  const names = new Set([...(MAIN_ARGUMENTS[call] ?? []), ...Object.keys(given)].filter((name) => name in given));
+  const facts = [...names].filter((name) => !isCatalogue || !UNSUMMARISED.includes(name)).map((name) => {
+    const picker = isCatalogue ? pickerOf(call, name) : "";
+    if (picker === "pairs" && isObject(given[name])) return Object.keys(given[name]).map((field) => scope.fieldTitle(field, given.register)).join(", ");
+    const isEnum = scope.installation.functions.get(call)?.properties?.[name]?.enum;
+    const text = scope.describe(name === "data" ? given.data?.text : given[name], isEnum ? "choice" : picker);
+    const needsLabel = ["duration", "field", "fields", "time-field"].includes(picker) || typeof given[name] === "boolean";
+    return text && needsLabel ? `${argumentTitle(call, name)}: ${text}` : text;
+  });
+  const saved = Object.keys(step.saves).map((field) => scope.fieldTitle(field)).join(", ");
+  const system = isCatalogue ? "" : (scope.connection(call)?.title ?? scope.settings[call.split(".")[0]]?.title);
+  return [system, ...facts, saved && `→ ${saved}`].filter(Boolean).join(" · ");
+}
+
+/**
+ * @param {Step} step
+ * @returns {{ name: string, when: Value, then: Value }[]}
+ */
+export function casesOf({ main }) {
+  const items = Array.isArray(main.switch) ? main.switch : [];
+  return items.map((/** @type {Value} */ item) => Object.entries(item ?? {}).map(([name, one]) => ({ name, when: one?.when, then: one?.then }))[0] ?? { name: "" });
+}
+
+/**
+ * Where a `then` leads.
+ * @param {Value} then
+ * @param {Step} step
+ * @param {Scope} scope
+ */
+export function targetTitle(then, step, scope) {
+  const target = stepsIn(scope.flow, step.at.slice(0, -1)).find(({ name }) => name === then);
+  return knownWord(`then-${then}`) ?? word("go-to", { step: target ? titleOf(target, scope) : String(then) });
+}
+
+/**
+ * The required arguments that a call lacks.
+ * @param {Step} step
+ * @param {Scope} scope
+ * @returns {string[]}
+ */
+export function missingArguments(step, scope) {
+  const given = step.main.with ?? {};
+  if (step.kind !== "call" || !isObject(given)) return [];
+  const schema = scope.argumentsOf(step);
+  const isMissing = (/** @type {string} */ name) => given[name] === undefined || given[name] === "";
+  /** @type {string[][]} */
+  const alternatives = (schema.oneOf ?? schema.anyOf ?? []).map((/** @type {Value} */ one) => one.required ?? []);
+  const isOpen = alternatives.every((names) => names.some(isMissing));
+  return [...(schema.required ?? []), ...(isOpen ? (alternatives[0] ?? []) : [])].filter(isMissing);
+}
+
+/**
+ * What is wrong with a step, in the words of its form.
+ * @param {Step} step
+ * @param {Finding[]} findings Of the whole flow.
+ * @param {Scope} scope
+ * @param {boolean} isUnfolded The steps inside it then show their own.
+ * @returns {Problem[]}
+ */
+export function problemsOf(step, findings, scope, isUnfolded) {
+  const { properties } = scope.argumentsOf(step);
+  const missing = missingArguments(step, scope).map((name) => argumentTitle(step.call, name, properties[name]));
+  if (step.kind === "call" && step.call === "") missing.push(word("action"));
+  if (casesOf(step).some(({ when }) => when === "")) missing.push(word("condition"));
+  const own = findings.filter((finding) => isWithin(finding, step.at) && !(isUnfolded && step.lists.some((list) => finding.pointer.startsWith(`${pointer(list.path)}/`))));
+  const start = `${pointer(step.mainPath)}/with/`;
+  const problems = own.flatMap((finding) => {
+    const argument = finding.pointer.startsWith(start) ? finding.pointer.slice(start.length).split("/")[0] : undefined;
+    // Such a finding repeats that something is missing, in the words of the language.
+    if (missing.length > 0 && (!argument || step.main.with?.[argument] === "")) return [];
+    const text = /must match/.test(finding.message) ? word("does-not-fit") : sentenceOf(finding).replace(`“${step.call}”: `, "");
+    return [{ severity: finding.severity, argument, text: argument ? `${argumentTitle(step.call, argument, properties[argument])}: ${text}` : text }];
+  });
+  return missing.length > 0 ? [{ severity: "missing", text: word("missing", { names: missing.join(", ") }) }, ...problems] : problems;
+}
+
+/**
+ * @param {Finding} finding
+ * @param {import("./values.js").Path} path
+ */
+function isWithin(finding, path) {
+  return `${finding.pointer}/`.startsWith(`${pointer(path)}/`);
+}
+
+/** @param {{ message: string, suggestion: string | null }} finding */
+export function sentenceOf({ message, suggestion }) {
+  return (suggestion ? `${message}; ${suggestion}` : message).replace(/`([^`]*)`/g, "“$1”");
+}
+
+/** @param {Problem} problem */
+export function problemLine({ severity, text }) {
+  return make("p", { class: `step-problem ${severity}` }, icon(severity === "error" ? "circle-alert" : "triangle-alert"), make("span", {}, text));
+}
