@@ -44,6 +44,9 @@ export class FlowEditor extends HTMLElement {
     });
     this.editor.on("cursorActivity", () => this.follow());
     this.addEventListener("step", (event) => this.goToTask(/** @type {CustomEvent<string>} */ (event).detail));
+    this.form.addEventListener("submit", (event) => {
+      if (!this.builder.hidden && this.builder.openUnfinished()) event.preventDefault();
+    });
     // At the window, because another listener stops a form without a network.
     window.addEventListener("submit", (event) => (isSent = event.target === this.form && !event.defaultPrevented));
     window.addEventListener("beforeunload", (event) => {

@@ -1,7 +1,7 @@
 // Draws the steps of a flow as a column of cards under the titles of their stages.
 
 import { icon, iconButton, make, word } from "./page.js";
-import { allSteps, stageOf, stepsIn } from "./steps.js";
+import { stageOf, stagesInside, stepsIn } from "./steps.js";
 import { problemLine, problemsOf, summaryOf, symbolOf, targetTitle, titleOf } from "./summaries.js";
 import { isEqual, pointer } from "./values.js";
 
@@ -18,8 +18,8 @@ import { isEqual, pointer } from "./values.js";
  * @property {((at: Path) => void) | undefined} add Not for those who may only read.
  */
 
-// A list of at most so many steps says little until they are unfolded.
-const SHORT_LIST = 3;
+// A group with more stages than this would hide the course of its flow.
+const FOLDED_STAGES_MAX = 2;
 
 /** @param {Path} at */
 export function cardId(at) {
@@ -41,9 +41,7 @@ export function foldKey(step) {
  * @returns {string[]}
  */
 export function unfoldedAtFirst(flow, path = ["do"]) {
-  const steps = stepsIn(flow, path);
-  const hasStages = (/** @type {Step} */ step) => step.lists.some((list) => allSteps(flow, list.path).some((inner) => stageOf(inner).title));
-  const groups = steps.length <= SHORT_LIST ? steps.filter(hasStages) : [];
+  const groups = stepsIn(flow, path).filter((step) => stagesInside(flow, step).length > FOLDED_STAGES_MAX);
   return groups.flatMap((step) => [foldKey(step), ...step.lists.flatMap((list) => unfoldedAtFirst(flow, list.path))]);
 }
 
@@ -62,7 +60,7 @@ export function drawList(view, path) {
     const beginsStage = stage.title !== "" && stage.title !== stageTitle;
     const heading = beginsStage && make("div", { class: "stage-title" }, icon("flag"), make("h3", {}, stage.title), target && make("span", {}, word("target-of", { target })));
     const before = word("add-before", { step: titleOf(step, view.scope) });
-    const add = view.add && iconButton("plus", before, { class: "add-between", onclick: () => view.add?.([...path, index]) });
+    const add = view.add && iconButton("plus", before, { id: `${cardId(step.at)}-before`, class: "add-between", onclick: () => view.add?.([...path, index]) });
     list.append(make("li", {}, add, heading, ...drawStep(view, step)));
     stageTitle = stage.title || stageTitle;
   }

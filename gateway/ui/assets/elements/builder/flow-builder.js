@@ -13,7 +13,7 @@ import { Scope } from "./scope.js";
 import { Form } from "./step-form.js";
 import { allSteps, freeName, stepAt } from "./steps.js";
 import { problemLine, problemsOf, sentenceOf, symbolOf, titleOf } from "./summaries.js";
-import { isObject, valueAt } from "./values.js";
+import { isObject, pointer, valueAt } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
 /** @typedef {import("./values.js").Path} Path */
@@ -74,10 +74,24 @@ export class FlowBuilder extends HTMLElement {
 
   /** @param {Finding[]} findings Of the current text. */
   showFindings(findings) {
-    const isSame = JSON.stringify(findings) === JSON.stringify(this.#findings);
     this.refresh();
+    if (JSON.stringify(findings) === JSON.stringify(this.#findings)) return;
     this.#findings = findings;
-    if (!isSame || findings.length > 0) this.#drawColumn();
+    this.#drawColumn();
+  }
+
+  /** Opens the first step that lacks a value, and returns whether there is one. */
+  openUnfinished() {
+    const scope = this.#scope;
+    const steps = allSteps(scope.flow);
+    const unfinished = steps.find((step) => problemsOf(step, [], scope, true).length > 0);
+    // Only the gateway decides what cannot be deployed.
+    if (!unfinished || !this.#findings.some(({ severity }) => severity === "error")) return false;
+    const around = steps.filter(({ path }) => pointer(unfinished.at).startsWith(`${pointer(path)}/`));
+    for (const step of around) this.#unfolded.add(foldKey(step));
+    this.#open(unfinished.at);
+    this.#status.replaceChildren(problemLine({ severity: "error", text: word("unfinished") }));
+    return true;
   }
 
   get #scope() {
@@ -161,7 +175,10 @@ export class FlowBuilder extends HTMLElement {
   #changeStep = (edit, typedIn) => {
     const at = /** @type {Path} */ (this.#selected);
     return this.#change((text) => {
-      const changed = edit(text, stepAt(text.value, at));
+      const step = stepAt(text.value, at);
+      const changed = edit(text, step);
+      // The steps for a failure are shown when the form has added them.
+      if (stepAt(changed.value, at).lists.length > step.lists.length) this.#unfolded.add(foldKey(step));
       return typedIn === "step-source" ? changed : this.#named(changed, at);
     }, typedIn);
   };
@@ -288,7 +305,7 @@ export class FlowBuilder extends HTMLElement {
     };
     const add = (/** @type {Path} */ at) => chooseCard((card) => this.#insert(at, newTasks(card)), () => this.#paste(at));
     const view = { scope, findings: this.#findings, selected: this.#selected, unfolded: this.#unfolded, toggle, open: this.#open.bind(this), add: this.#mayEdit ? add : undefined };
-    const general = this.#findings.filter(({ pointer }) => !pointer.startsWith("/do/") && (pointer !== "/do" || steps.length > 0));
+    const general = this.#findings.filter((finding) => !finding.pointer.startsWith("/do/") && (finding.pointer !== "/do" || steps.length > 0));
     const paste = make("button", { type: "button", class: "plain", onclick: () => this.#paste(["do", 0]) }, icon("clipboard-paste"), word("paste"));
     const problems = general.map((finding) => problemLine({ severity: finding.severity, text: sentenceOf(finding) }));
     redraw(this.#column, [...problems, drawList(view, ["do"]), steps.length === 0 && this.#mayEdit && paste]);

@@ -128,6 +128,16 @@ export function stageOf(step) {
 }
 
 /**
+ * The titles of the stages that begin inside a step.
+ * @param {Value} flow
+ * @param {Step} step
+ */
+export function stagesInside(flow, step) {
+  const titles = step.lists.flatMap((list) => allSteps(flow, list.path)).map((inner) => stageOf(inner).title);
+  return [...new Set(titles)].filter(Boolean);
+}
+
+/**
  * A name for a step that no other step has.
  * @param {string} title
  * @param {string[]} taken

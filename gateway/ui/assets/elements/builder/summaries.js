@@ -2,7 +2,7 @@
 
 import { CARDS, MAIN_ARGUMENTS, SYMBOLS, cardOf, pickerOf } from "./functions.js";
 import { icon, knownWord, logo, make, word } from "./page.js";
-import { allSteps, stageOf, stepsIn } from "./steps.js";
+import { stagesInside, stepsIn } from "./steps.js";
 import { isObject, pointer, sentenceCase } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
@@ -35,7 +35,9 @@ export function symbolOf({ kind, call }, scope) {
  * @returns {string}
  */
 export function functionTitle(call, scope) {
-  return knownWord(`call-${call}`) ?? scope.installation.functions.get(call)?.title ?? scope.operation(call)?.title ?? sentenceCase(call.split(".").at(-1) ?? "");
+  // What follows a comma in the title of an operation is an explanation.
+  const declared = scope.installation.functions.get(call)?.title ?? scope.operation(call)?.title?.split(", ")[0];
+  return knownWord(`call-${call}`) ?? declared ?? sentenceCase(call.split(".").at(-1) ?? "");
 }
 
 /**
@@ -74,18 +76,15 @@ export function titleOf(step, scope) {
 export function summaryOf(step, scope) {
   const { kind, call, main } = step;
   if (kind === "switch") return casesOf(step).filter(({ when }) => when).map(({ when, then }) => `${scope.describeCondition(when)} → ${targetTitle(then, step, scope)}`).join(" · ");
-  if (kind !== "call") {
-    const inner = step.lists.flatMap((list) => allSteps(scope.flow, list.path));
-    const stages = new Set(inner.map((one) => stageOf(one).title).filter(Boolean));
-    return [word(main.fork?.compete ? "kind-race" : `kind-${kind}`), ...stages].join(" · ");
-  }
+  if (kind !== "call") return [word(main.fork?.compete ? "kind-race" : `kind-${kind}`), ...stagesInside(scope.flow, step)].join(" · ");
   const isCatalogue = scope.installation.functions.has(call);
   const given = isObject(main.with) ? main.with : {};
   const names = new Set([...(MAIN_ARGUMENTS[call] ?? []), ...Object.keys(given)].filter((name) => name in given));
   const facts = [...names].filter((name) => !isCatalogue || !UNSUMMARISED.includes(name)).map((name) => {
     const picker = isCatalogue ? pickerOf(call, name) : "";
     if (picker === "pairs" && isObject(given[name])) return Object.keys(given[name]).map((field) => scope.fieldTitle(field, given.register)).join(", ");
-    const isEnum = scope.installation.functions.get(call)?.properties?.[name]?.enum;
+    const schema = scope.installation.functions.get(call)?.properties?.[name];
+    const isEnum = schema?.enum ?? schema?.items?.enum;
     const text = scope.describe(name === "data" ? given.data?.text : given[name], isEnum ? "choice" : picker);
     const needsLabel = ["duration", "field", "fields", "time-field"].includes(picker) || typeof given[name] === "boolean";
     return text && needsLabel ? `${argumentTitle(call, name)}: ${text}` : text;
@@ -123,7 +122,9 @@ export function targetTitle(then, step, scope) {
  */
 export function missingArguments(step, scope) {
   const given = step.main.with ?? {};
-  if (step.kind !== "call" || !isObject(given)) return [];
+  // Without arguments, a function of the flow gets the input of the step.
+  const takesInput = step.main.with === undefined && step.call in (scope.flow.use?.functions ?? {});
+  if (step.kind !== "call" || !isObject(given) || takesInput) return [];
   const schema = scope.argumentsOf(step);
   const isMissing = (/** @type {string} */ name) => given[name] === undefined || given[name] === "";
   /** @type {string[][]} */

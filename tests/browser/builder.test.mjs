@@ -1,0 +1,294 @@
+// An author builds flows from cards, and the builder leaves the rest of their text alone.
+
+import assert from "node:assert/strict";
+import { readFileSync, readdirSync } from "node:fs";
+import { createRequire } from "node:module";
+import { after, afterEach, before, test } from "node:test";
+import { Builder } from "./company/builder.mjs";
+import { Company, PHONE } from "./company/company.mjs";
+import { addConnection, zammad } from "./company/erp.mjs";
+import { check, openWork, send } from "./company/processes.mjs";
+import { until } from "./demo.mjs";
+
+const ROOT = new URL("../../", import.meta.url).pathname;
+const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
+const LAPTOP = { viewport: { width: 1366, height: 768 } };
+const HEAD = "document: { dsl: '1.0.3', namespace: mill, name: sample, version: '1.0.0' }\n";
+
+// Ada may write flows, and nothing else; Gus is a guard.
+let company, helpdesk, ada, gus, builder;
+
+before(async () => {
+  helpdesk = await zammad();
+  company = await Company.start("builder", ["plant"], {}, "\n[http_calls]\nallow_local = true\n");
+  await addConnection(company.operator, "zammad", "helpdesk", { url: helpdesk.url, customer: "stores@mill.example" });
+  ada = await company.hire("plant", "Ada Author", "ada@mill.example", "author", LAPTOP);
+  gus = await company.hire("plant", "Gus Gerber", "gus@mill.example", "guard");
+  ada.on("dialog", (dialog) => dialog.accept());
+  builder = new Builder(ada);
+});
+after(() => Promise.all([company?.stop(), helpdesk?.stop()]));
+afterEach(async () => {
+  await ada.evaluate(() => localStorage.clear());
+  assert.deepEqual(company.problems.splice(0), []);
+});
+
+async function start(flow) {
+  await ada.open(`/flows/start?flow=${encodeURIComponent(flow)}`);
+  await Promise.all([ada.waitForEvent("load"), ada.locator("main button.primary").click()]);
+}
+
+async function assertAccessible(page, name) {
+  await page.screenshot({ path: `${ROOT}target/screenshots/builder-${name}.png` });
+  // The policy of the pages forbids scripts of others, so axe runs outside of it.
+  if (await page.evaluate("!window.axe")) await page.evaluate(`(() => { ${AXE}; })()`);
+  const { violations } = await page.evaluate(`axe.run(document, { runOnly: ["wcag2a", "wcag2aa", "wcag21aa", "wcag22aa"], resultTypes: ["violations"] })`);
+  assert.deepEqual(violations.map(({ id, nodes }) => `${name}: ${id}: ${nodes[0].html}`), []);
+  assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${name} is wider than the screen`);
+}
+
+test("a guard checks the delivery, then a ticket is created", async () => {
+  const title = String.raw`Delivery "010": \(yes) costs $` + "{ 5 } # it's";
+  await builder.open();
+  await ada.getByLabel("Title").fill("Delivery check");
+  await builder.add("Ask somebody", { "What to do": "Check the delivery" });
+  await builder.shows("Check the delivery", "Still missing: Who");
+  await builder.fill({ Who: "Guard", Checks: "Seal intact\nyes\n010" });
+  await builder.add("Call a system", { Action: "Creates a ticket", Title: title });
+  assert.equal(await builder.text(), String.raw`document:
+  dsl: '1.0.3'
+  namespace: my-company
+  name: delivery-check
+  version: '1.0.0'
+  title: Delivery check
+do:
+  - checkDelivery:
+      call: human.task
+      with:
+        title: Check the delivery
+        to: 'role:guard'
+        checks: [ Seal intact, 'yes', '010' ]
+  - createsTicket:
+      call: helpdesk.create
+      with:
+        title: '${"$"}{ "Delivery \"010\": \\(yes) costs ${"$"}{ 5 } # it''s" }'
+`);
+  await builder.deploy();
+  await start("my-company/delivery-check");
+  await openWork(gus, "Check the delivery");
+  assert.deepEqual(await gus.locator("fieldset.checked-line > legend").allInnerTexts(), ["Seal intact", "yes", "010"]);
+  assert.deepEqual(helpdesk.tickets, []);
+  await check(gus);
+  await send(gus, "Done");
+  await until("there is a ticket", async () => helpdesk.tickets.length > 0);
+  assert.deepEqual(helpdesk.tickets.map((ticket) => ticket.title.replace(/ \[.*/, "")), [title]);
+});
+
+test("a decision ends the flow, and a step that takes too long leads to the steps for its failure", async () => {
+  await builder.open();
+  await ada.getByLabel("Title").fill("Late answer");
+  await builder.add("Ask somebody", { Action: "Ask for a decision", Question: "Go ahead?", Who: "Guard" });
+  await builder.add("Decide", { If: "Answer", "Compared with": "Reject" });
+  const limit = { "If it takes longer than": "1", "Unit of “If it takes longer than”": "seconds", "If it fails": "Do the steps below its card, and go on" };
+  await builder.add("Ask somebody", { "What to do": "Answer at once", Who: "Site engineer", ...limit });
+  await ada.press("Add here");
+  await ada.press("Call a system", ada.locator("dialog[open]"));
+  await builder.fill({ Action: "Creates a ticket", Title: "No answer" });
+  await builder.deploy();
+  helpdesk.tickets.length = 0;
+  for (const [answer, tickets] of [["Reject", 0], ["Approve", 1]]) {
+    await start("my-company/late-answer");
+    await openWork(gus, "Go ahead?");
+    await send(gus, answer);
+    await ada.shows("Completed");
+    assert.equal(helpdesk.tickets.length, tickets);
+  }
+});
+
+test("a procedure that is pasted from a word processor becomes work items with checks", async () => {
+  await builder.open();
+  await ada.press("Paste a written procedure");
+  const pasted = [
+    "Closing the warehouse", "", "1)\tWalk through the hall, and switch off", "the lights:", "1.1\tForklifts are charging", "\to\tGates are shut",
+    "2)\u00a0\u00a0Read the cold store. It must be below", "4.5 degrees", "\uf0b7\tDoor closed", "  a) No ice", "10. Lock up",
+  ];
+  await ada.getByLabel("Numbered or bulleted list").fill(pasted.join("\r\n"));
+  await ada.getByLabel("Who does these steps").selectOption({ label: "Guard" });
+  await assertAccessible(ada, "paste");
+  await ada.press("Add the steps");
+  assert.deepEqual(await builder.titles(), ["Walk through the hall, and switch off the lights", "Read the cold store. It must be below 4.5 degrees", "Lock up"]);
+  assert.match(await builder.text(), /checks: \[ Door closed, No ice \]/);
+  await builder.deploy();
+  await start("my-company/closing-the-warehouse");
+  await openWork(gus, "Walk through the hall");
+  assert.deepEqual(await gus.locator("fieldset.checked-line > legend").allInnerTexts(), ["Forklifts are charging", "Gates are shut"]);
+});
+
+test("a draft survives a closed browser, ends with its deployment, and never hides a newer version", async () => {
+  const drafts = () => ada.evaluate(() => Object.keys(localStorage).filter((key) => key.startsWith("spalla-draft")).length);
+  await builder.open();
+  await ada.getByLabel("Title").fill("Night round");
+  await builder.add("Ask somebody", { "What to do": "Walk the fence", Who: "Guard" });
+  const reopened = new Builder(await company.page("plant", { storageState: await ada.context().storageState() }));
+  await reopened.open();
+  assert.deepEqual(await reopened.titles(), ["Walk the fence"]);
+  await reopened.page.press("Discard the draft");
+  assert.deepEqual(await reopened.titles(), []);
+
+  assert.equal(await drafts(), 1);
+  await builder.deploy();
+  assert.equal(await drafts(), 0);
+  for (const [author, title] of [[builder, "Walk the yard"], [reopened, "Walk the roof"]]) {
+    await author.open("?flow=my-company/night-round:1.0.0");
+    await author.card("Walk the fence").click();
+    await author.fill({ "What to do": title });
+  }
+  await reopened.deploy();
+  await reopened.page.context().close();
+  await builder.open("?flow=my-company/night-round:1.0.1");
+  assert.deepEqual(await builder.titles(), ["Walk the roof"]);
+  await ada.getByText("You have a draft of version 1.0.0").waitFor();
+  await ada.press("Open the draft");
+  assert.deepEqual(await builder.titles(), ["Walk the yard"]);
+});
+
+test("steps are added, filled in, moved, removed and brought back with the keyboard alone", async () => {
+  const { keyboard } = ada;
+  const tabTo = async (target) => {
+    for (let presses = 0; !(await target.evaluate((element) => element === document.activeElement)); presses++) {
+      assert.ok(presses < 60, `Tab does not reach ${target}`);
+      await keyboard.press("Tab");
+    }
+  };
+  await builder.open();
+  for (const title of ["First", "Second"]) {
+    await tabTo(ada.getByRole("button", { name: "Add a step" }));
+    await keyboard.press("Enter");
+    await keyboard.press("Enter");
+    await tabTo(ada.getByLabel("What to do", { exact: true }));
+    await keyboard.type(title);
+    await tabTo(ada.getByLabel("Who", { exact: true }));
+    await keyboard.press("g");
+    await keyboard.press("Escape");
+  }
+  const built = await builder.text();
+  assert.equal(built.match(/to: 'role:guard'/g).length, 2);
+  await keyboard.press("Alt+ArrowUp");
+  assert.deepEqual(await builder.titles(), ["Second", "First"]);
+  await keyboard.press("ArrowDown");
+  await keyboard.press("Delete");
+  assert.deepEqual(await builder.titles(), ["Second"]);
+  await keyboard.press("Control+z");
+  await keyboard.press("Control+z");
+  assert.equal(await builder.text(), built);
+});
+
+test("a mistake is shown at its card and its control, and every view is accessible", async () => {
+  await builder.open();
+  await ada.press("Add a step");
+  await assertAccessible(ada, "cards");
+  await ada.press("Send a message");
+  await builder.add("Call a system", { Action: "Adds an internal note to a ticket", Number: "seven", Text: "Late again" });
+  await builder.shows("Adds an internal note", "Number: this value is not allowed here");
+  assert.equal(await builder.form.getByLabel("Number", { exact: true }).getAttribute("aria-invalid"), "true");
+  await assertAccessible(ada, "mistake");
+  await ada.press("Deploy");
+  await ada.getByText("Not deployed: a step still lacks a value").waitFor();
+  assert.equal(await builder.form.locator("h2").innerText(), "Send a message");
+
+  await builder.open("?from=spalla/visitor");
+  assert.ok((await ada.locator(".stage-title").allInnerTexts()).includes("Identity check"));
+  await builder.card("Check watch list").click();
+  await ada.emulateMedia({ colorScheme: "dark" });
+  await assertAccessible(ada, "dark");
+  await ada.emulateMedia({ colorScheme: "light" });
+  await ada.setViewportSize(PHONE.viewport);
+  await builder.open("?from=spalla/lorry");
+  await builder.card("Check and unload").click();
+  await assertAccessible(ada, "phone");
+  await ada.setViewportSize(LAPTOP.viewport);
+});
+
+test("moving, removing and wrapping steps keeps comments, anchors and unknown keys", async () => {
+  const steps = {
+    one: "# About the first.\n- one: { call: audit.note, with: &note { subject: a, text: b }, x-mine: 1 } # Beside it.\n",
+    two: "- two:\n    call: human.task  # Why a task.\n    with:\n      to: role:guard\n      # Agreed wording.\n      title: >-\n        Look\n        around\n",
+    three: "- three: { call: audit.note, with: *note }\n",
+  };
+  await builder.open();
+  await builder.write(`${HEAD}do:\n${steps.one}\n${steps.two}${steps.three}# The end.\n`);
+  await builder.card("Look around").click();
+  await ada.press("Move up");
+  assert.equal(await builder.text(), `${HEAD}do:\n${steps.two}\n${steps.one}${steps.three}# The end.\n`);
+  await builder.fill({ "If it fails": "Do the steps below its card, and go on" });
+  await builder.fill({ "If it fails": "Stop, and give it to the owner" });
+  assert.deepEqual((await builder.text()).match(/#.*/g), ["# Why a task.", "# Agreed wording.", "# About the first.", "# Beside it.", "# The end."]);
+  await builder.card("Write a note").click();
+  await ada.press("Remove the step");
+  assert.match(await builder.text(), /title: Look around\n\n- three: \{ call: audit.note, with: \{ subject: a, text: b \} \}\n# The end.\n$/);
+});
+
+// Runs in the page. Changes a text in the form of each card, and returns what else has changed.
+async function changeEachCard(text) {
+  const { parseDocument } = await import("/ui/vendor/yaml/index.js");
+  const { CodeMirror } = document.querySelector(".source .CodeMirror");
+  const differences = (one, other, path) => {
+    if (typeof one !== "object" || typeof other !== "object" || !one || !other) return one === other ? [] : [path];
+    return [...new Set([...Object.keys(one), ...Object.keys(other)])].flatMap((key) => differences(one[key], other[key], [...path, key]));
+  };
+  CodeMirror.setValue(text);
+  for (let folded; (folded = document.querySelector(".step-card > [aria-expanded=false]")); ) folded.click();
+  const original = parseDocument(text);
+  const cards = [...document.querySelectorAll(".step-open")].map((card) => card.id);
+  const damage = [];
+  for (const id of cards) {
+    const at = JSON.parse(document.getElementById(id).dataset.at).join("/");
+    document.getElementById(id).click();
+    const box = document.querySelector(".step-form > [data-argument] > [role=textbox]");
+    const control = box ?? document.querySelector("#step-stage-title");
+    if (box) box.append(" it's: #1");
+    else control.value += " it's: #1";
+    control.dispatchEvent(new Event("input"));
+    const changed = CodeMirror.getValue();
+    const paths = differences(original.toJS(), parseDocument(changed).toJS(), []);
+    const [start, end] = original.getIn(paths[0] ?? [], true)?.range ?? [];
+    const firstChange = [...Array(text.length).keys()].find((offset) => text[offset] !== changed[offset]) ?? text.length;
+    // A new key is a mere insertion.
+    const [head, tail] = start === undefined ? [text.slice(0, firstChange), text.slice(firstChange)] : [text.slice(0, start), text.slice(end)];
+    if (paths.length !== 1 || !paths[0].join("/").startsWith(`${at}/`)) damage.push(`${at}: changed ${JSON.stringify(paths)}`);
+    else if (!changed.startsWith(head) || !changed.endsWith(tail)) damage.push(`${at}: changed the text around ${paths[0].join("/")}`);
+    document.querySelector("[data-undo]").click();
+    if (CodeMirror.getValue() !== text) damage.push(`${at}: not undone`);
+  }
+  return { cards: cards.length, damage };
+}
+
+test("every flow in config opens as cards, and a changed value leaves every other byte", async (t) => {
+  const files = readdirSync(`${ROOT}config`, { recursive: true }).filter((file) => file.endsWith(".yaml"));
+  const flows = files.map((file) => [file, readFileSync(`${ROOT}config/${file}`, "utf8")]).filter(([, text]) => /^do:/m.test(text));
+  assert.ok(flows.length > 20);
+  await builder.open();
+  let total = 0;
+  for (const [file, text] of flows) {
+    const { cards, damage } = await ada.evaluate(changeEachCard, text);
+    assert.ok(cards > 0, file);
+    assert.deepEqual(damage, [], file);
+    total += cards;
+  }
+  t.diagnostic(`${total} cards of ${flows.length} flows`);
+});
+
+test("every function of the catalogue has a control for each argument, and every word reaches the page", async () => {
+  const functions = JSON.parse(readFileSync(`${ROOT}shared/src/flow/catalog/functions.json`, "utf8"));
+  const words = readFileSync(`${ROOT}gateway/ui/assets/words/en/builder.ftl`, "utf8").match(/(?<=^builder-)\S+/gm);
+  const template = ["parts/builder.html", "pages/flow_edit.html"].map((file) => readFileSync(`${ROOT}gateway/ui/assets/${file}`, "utf8")).join(" ");
+  const passed = template.replaceAll("builder-", " ").split(/[\s"']+/);
+  assert.deepEqual(words.filter((key) => !passed.includes(key)), []);
+  await builder.open();
+  for (const { name, with: { properties } } of functions) {
+    await builder.write(`${HEAD}do: [ step: { call: ${name} } ]\n`);
+    await ada.locator(".step-open").dispatchEvent("click");
+    const shown = await builder.form.locator("[data-argument]").evaluateAll((fields) => fields.map((field) => field.dataset.argument));
+    assert.deepEqual(shown.sort(), Object.keys(properties).sort(), name);
+  }
+});
