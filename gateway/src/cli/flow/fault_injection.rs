@@ -123,7 +123,7 @@ fn load_subjects(scenarios: &[PathBuf], args: &FaultArgs) -> Result<Result<Vec<S
     for resource in tested.iter().filter(|resource| matches!(resource, Resource::Flow(_))) {
         let (_, title) = resource.kind_and_name();
         let Some(plan) = world.state.all_plans().find(|plan| plan.key.to_string() == title) else { continue };
-        subjects.push(Subject { name: title, workload: Workload::of_flow(plan), world: world.clone() });
+        subjects.push(Subject { name: title, workload: Workload::of_flow(&world.state, plan), world: world.clone() });
     }
     Ok(Ok(subjects))
 }
@@ -215,6 +215,7 @@ mod tests {
             assert_eq!(reports.len(), count, "{:?}", reports.iter().map(|(name, _)| name).collect::<Vec<_>>());
             let describe = |(name, report): &(String, Report)| {
                 assert!(report.runs >= 5, "{name}: {} runs", report.runs);
+                assert!(report.blocked_at.is_empty(), "{name} is not tested after {:?}", report.blocked_at);
                 let failures = report.failures.iter();
                 failures.map(|failure| format!("{name} {}: {:?}", failure.fault, failure.violations)).collect::<Vec<_>>()
             };

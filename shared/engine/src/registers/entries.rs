@@ -5,8 +5,10 @@ use super::{clock, values};
 use crate::Rejection;
 use crate::core::attachments;
 use crate::core::context::ApplyContext;
+use crate::flows::pool;
 use crate::record::{InstanceStatus, RecordBody};
 use crate::state::State;
+use crate::state::pool::Period;
 use crate::state::register::{ChangedValue, EntryChange, RegisterEntry};
 use crate::state::retention::DAY_MS;
 use spalla_shared::audit::AuditAction;
@@ -69,6 +71,7 @@ pub(super) fn build(state: &State, register: &Register, site: Option<SiteId>, gi
         revision: 1,
         run: None,
         closed: None,
+        is_refused: false,
     };
     values::set(state, register, &mut entry, given)?;
     if entry.value(&register.key).is_null() {
@@ -100,12 +103,21 @@ pub(crate) fn save(context: &mut ApplyContext, id: &InstanceId, given: &Value, b
 
 /// Stores all values or none. The caller records the change.
 pub(super) fn store(context: &mut ApplyContext, id: &InstanceId, given: &Value) -> Result<Vec<ChangedValue>, Rejection> {
-    let known = context.state.entries.by_id.get(id).ok_or_else(|| Rejection::new("not-found", format!("there is no open entry {id}")))?;
+    let missing = || Rejection::new("not-found", format!("there is no open entry {id}"));
+    let known = context.state.entries.by_id.get(id).cloned().ok_or_else(missing)?;
     let register = register_named(context.state, &known.register)?;
-    let mut entry = RegisterEntry::clone(known);
+    let mut entry = RegisterEntry::clone(&known);
     let changed = values::set(context.state, &register, &mut entry, given).map_err(|reason| Rejection::new("invalid", reason))?;
     if changed.is_empty() {
         return Ok(changed);
+    }
+    // A booking follows the field that has its period.
+    for change in &changed {
+        if let (Some(from), Some(to)) = (Period::from_value(&change.from), Period::from_value(&change.to)) {
+            pool::move_bookings(context, id, from, to).map_err(|problem| {
+                Rejection::new("conflict", format!("`{}`: {}", change.field, problem.detail.as_deref().unwrap_or(&problem.title)))
+            })?;
+        }
     }
     if let Some(instance) = context.state.instances.get(id).filter(|instance| instance.business_key.as_ref() == Some(&known.label))
         && known.label != entry.label
@@ -127,11 +139,22 @@ pub(super) fn record_change(context: &mut ApplyContext, id: &InstanceId, change:
     let mut details = vec![("action", Value::String(change.action.clone())), ("reason", Value::String(change.reason.clone()))];
     details.extend(change.stage.clone().map(|stage| ("stage", Value::String(stage))));
     audit(context, id, &change.by, action, &change.values, details);
+    append_change(context, id, change);
+}
+
+pub(super) fn append_change(context: &mut ApplyContext, id: &InstanceId, change: EntryChange) {
     if let Some(entry) = context.state.entry_mut(id) {
         entry.changes.push(change);
         entry.changes.drain(..entry.changes.len().saturating_sub(CHANGES_MAX));
         entry.revision += 1;
     }
+}
+
+pub(crate) fn flow_ended(context: &mut ApplyContext, id: &InstanceId, status: InstanceStatus, output: &Value) {
+    if let Some(entry) = context.state.entry_mut(id) {
+        entry.is_refused = output.get("outcome").and_then(Value::as_str) == Some("refused");
+    }
+    close(context, id, status, &Actor::flow(id));
 }
 
 pub(crate) fn close(context: &mut ApplyContext, id: &InstanceId, outcome: InstanceStatus, by: &Actor) {

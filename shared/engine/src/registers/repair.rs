@@ -79,6 +79,7 @@ pub(super) fn handle(
         reason: reason.clone(),
         stage: entry.current_stay().map(|stay| stay.stage.clone()),
         values: Vec::new(),
+        findings: Vec::new(),
     };
     match action {
         EntryAction::Correct { values } => {
@@ -97,7 +98,8 @@ pub(super) fn handle(
         EntryAction::GoOn => {
             let refuse = |obstacle: Obstacle| Rejection::new("conflict", format!("this step cannot be skipped: {}", obstacle.texts().1));
             let wait = skippable(state, id).map_err(refuse)?;
-            let (token, is_arrival) = (wait.number, wait.awaited_function() == Some(ARRIVAL));
+            let token = wait.number;
+            let is_arrival = wait.awaited_function() == Some(ARRIVAL);
             let input = wait.token.top_task().map(|frame| frame.raw_input.clone()).unwrap_or_default();
             entries::record_change(interpreter.context, id, change);
             trace::record_operator_action(interpreter.context, id, "skip", by);
@@ -142,7 +144,7 @@ fn check_correction(
     }
 }
 
-/// Whoever has approved, or is looking at, a value that has changed is asked again.
+/// Whoever has approved a value that has changed is asked again. So is a work item that shows it, or whose text or recipient comes from it.
 fn ask_again(interpreter: &mut Interpreter, register: &Register, id: &InstanceId, changed: &[ChangedValue]) {
     let state = &*interpreter.context.state;
     let Some((entry, plan)) = state.entries.by_id.get(id).zip(plan_of(state, id)) else { return };
@@ -155,15 +157,23 @@ fn ask_again(interpreter: &mut Interpreter, register: &Register, id: &InstanceId
         let position = outdated.iter().map(|task| position_of(plan, task).unwrap_or(0)).min().unwrap_or(0);
         return go_back(interpreter, id, position);
     }
-    let shows_old_value = |wait: &&Waiting| match wait.task.function_call().filter(|_| wait.awaited_function().is_some()) {
-        Some((function @ ("human.approval" | "human.task"), with)) => {
+    let shows_old_value = |wait: &&Waiting| match wait.task.function_call() {
+        Some((function @ ("human.approval" | "human.task"), with)) if wait.awaited_function().is_some() => {
             let covered = stages::covered_fields(register, entry, function, with).unwrap_or_default();
-            covered.iter().map(|field| &**field).chain(stages::named_fields(with, "show")).any(is_changed)
+            let is_shown = covered.iter().map(|field| &**field).chain(stages::named_fields(with, "show")).any(is_changed);
+            is_shown || fields_read_by(&wait.task.definition).iter().any(|field| is_changed(field))
         }
         _ => false,
     };
     let tokens: Vec<u32> = waiting::tasks(state, id).iter().filter(shows_old_value).map(|wait| wait.number).collect();
     tokens.into_iter().for_each(|token| interpreter.restart_task(id, token));
+}
+
+/// The names after `$entry.` in the arguments of a task.
+fn fields_read_by(definition: &Value) -> Vec<String> {
+    let arguments = definition.get("with").map(Value::to_json).unwrap_or_default();
+    let name = |rest: &str| rest.chars().take_while(|letter| letter.is_alphanumeric() || *letter == '_').collect();
+    arguments.split("$entry.").skip(1).map(name).collect()
 }
 
 /// Approvals from that task on no longer count, and neither does the access that was given after them.

@@ -49,6 +49,8 @@ pub struct Form {
     pub show: Vec<FormField>,
     pub ask: Vec<FormField>,
     pub checks: Vec<Check>,
+    /// The flow reads the answers to the checks. Otherwise one that is not ok stops it.
+    pub continues_if_not_ok: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -104,7 +106,7 @@ impl Timing {
 
     /// The time of the next thing that happens.
     pub fn next_at(&self) -> Option<Timestamp> {
-        let due = self.due.filter(|_| !self.is_overdue);
+        let due = if self.is_overdue { None } else { self.due };
         let call = self.calls.first().map(|(at, _)| *at);
         [due, self.escalate_at, call, self.end_of_rounds()].into_iter().flatten().min()
     }

@@ -14,7 +14,7 @@ use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
 use spalla_shared::field::{Field, FieldType};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
-use spalla_systems::table_export::{Format, push_csv, workbook};
+use spalla_systems::table_export::{Format, mixed_workbook, push_csv};
 
 /// The file is built in memory.
 const ROWS_MAX: usize = 50_000;
@@ -34,7 +34,9 @@ async fn export(app: App, principal: Principal, ExportEntries { name, query }: E
         return Err(ApiError::invalid(format!("{total} entries match, and a file has at most {ROWS_MAX}; choose a shorter period")));
     }
     let missing = selection::sites_missing(&app, &selection.filter);
-    if let Some(site) = missing.first().filter(|_| query.state.as_deref() != Some("closed")) {
+    if let Some(site) = missing.first()
+        && query.state.as_deref() != Some("closed")
+    {
         return Err(ApiError::invalid(format!(
             "this gateway lacks the open entries of `{site}`; choose a building, or only closed entries"
         )));
@@ -62,8 +64,10 @@ fn write(format: Format, seen: &Seen, rows: &Rows, found: &[Found]) -> Result<Ve
             serde_json::to_vec(&found.iter().map(|found| rows.row(found)).collect::<Vec<_>>()).map_err(|error| error.to_string())
         }
         Format::Xlsx => {
-            let numbers_from = fields.len() + OWN_COLUMNS.len() - 1;
-            workbook("Entries", &names, numbers_from, &table.collect::<Vec<_>>()).map_err(|error| error.to_string())
+            let minutes_from = fields.len() + OWN_COLUMNS.len() - 1;
+            let is_number_field = |column: usize| seen.register.fields.get(column).is_some_and(|field| field.kind == FieldType::Number);
+            let has_numbers = |column: usize| column >= minutes_from || is_number_field(column);
+            mixed_workbook("Entries", &names, has_numbers, &table.collect::<Vec<_>>()).map_err(|error| error.to_string())
         }
         Format::Csv => {
             // Without this mark, Excel misreads every name with an accent.
@@ -81,7 +85,8 @@ pub(super) fn heading(field: &Field) -> String {
 }
 
 fn cells(seen: &Seen, rows: &Rows, stages: &[String], found: &Found) -> Vec<String> {
-    let (entry, row) = (&found.entry, rows.row(found));
+    let entry = &found.entry;
+    let row = rows.row(found);
     let time = |at: Timestamp| rows.text(&Field::new("at", FieldType::Time), &Value::from(at.to_rfc3339()), entry.site.as_ref());
     let minutes = |millis: u64| format!("{:.1}", millis as f64 / 60_000.0);
     let cell = |field: &Field| match (field.kind, entry.value(&field.name)) {
