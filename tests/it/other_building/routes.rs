@@ -170,7 +170,7 @@ pub const DECLARED: &str = "
     CreateLoginCode SendLoginMail ExportPersonalData ErasePerson RemoveLogin EndSessions ListTokens CreateToken RemoveToken RenewToken
     PreviewErasure ShowPersonSources ChangePerson ShowSetup ReadPeopleSheet
     ShowHistory PruneHistory ConfirmArchive ChangeOrganisation SetLogo RemoveLogo TestPolicies
-    FindLogin
+    FindLogin ListOperations
     ListConnections ShowConnection CheckConnection RunFeed ConfirmFeedDeletions ShowMail SetMailServer RemoveMailServer SendTestMail
     ListDocuments ShowSecret SetSecret ListBackups ShowSignOnClient
     ListServiceClients ShowServiceClient AddServiceClient ChangeServiceClientLogin ListWebhooks";

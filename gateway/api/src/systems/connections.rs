@@ -27,6 +27,14 @@ endpoints! {
         access: Needs(Verb::Connections, Scope::Mesh),
     }
 
+    /// What flows can call through each connection. It has no address, parameter or state of a system.
+    ListOperations {
+        route: GET "/api/v1/operations",
+        query: PageQuery,
+        response: Page<CallableConnection>,
+        access: Needs(Verb::Flows, Scope::Mesh),
+    }
+
     /// Asks each gateway whether it could use the connection: its secrets exist, and the system answers.
     CheckConnection {
         route: POST "/api/v1/connections/{name}/check",
@@ -161,6 +169,16 @@ pub struct ConnectionDetails {
     /// The fingerprint of its pinned certificate.
     #[serde(default)]
     pub certificate_sha256: Option<String>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct CallableConnection {
+    pub name: String,
+    pub title: String,
+    pub connector: String,
+    /// The title of its connector.
+    pub product: String,
+    pub operations: Vec<ConnectionOperation>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

@@ -6,8 +6,9 @@ use crate::auth::Principal;
 use crate::effects::Activity;
 use spalla_api::people::sessions::SiteElsewhere;
 use spalla_api::systems::connections::{
-    CheckConnection, ConfirmFeedDeletions, ConnectionAlarmRow, ConnectionCheck, ConnectionDetails, ConnectionOperation, ConnectionProblem,
-    ConnectionRow, FeedLoss, FeedProblem, FeedReceipt, FeedStatus, ListConnections, OperationExample, RunFeed, ShowConnection, SkippedRow,
+    CallableConnection, CheckConnection, ConfirmFeedDeletions, ConnectionAlarmRow, ConnectionCheck, ConnectionDetails, ConnectionOperation,
+    ConnectionProblem, ConnectionRow, FeedLoss, FeedProblem, FeedReceipt, FeedStatus, ListConnections, ListOperations, OperationExample,
+    RunFeed, ShowConnection, SkippedRow,
 };
 use spalla_api::{ApiError, Data, Page, Read, Time};
 use spalla_engine::mesh::connection_alarms;
@@ -28,7 +29,7 @@ const MISSING_MAX: usize = 50;
 const RETRY_TIME_MAX: Duration = Duration::from_secs(5);
 
 pub fn routes() -> Routes {
-    Routes::default().serve(list).serve(show).serve(check).serve(run_feed).serve(confirm_deletions)
+    Routes::default().serve(list).serve(show).serve(list_operations).serve(check).serve(run_feed).serve(confirm_deletions)
 }
 
 /// What the gateways have seen of each connection.
@@ -98,6 +99,24 @@ async fn show(app: App, ShowConnection { name }: ShowConnection) -> Result<Read<
         }
     };
     Ok(app.read(data))
+}
+
+async fn list_operations(app: App, ListOperations { query }: ListOperations) -> Result<Page<CallableConnection>, ApiError> {
+    let rows: Vec<_> = {
+        let state = app.group.state().read();
+        let callable = state.connections().filter_map(|connection| {
+            let connector = state.connector(&connection.connector)?;
+            Some(CallableConnection {
+                name: connection.name.to_string(),
+                title: connection.title.to_string(),
+                connector: connection.connector.to_string(),
+                product: connector.title.to_string(),
+                operations: operations(connection, connector),
+            })
+        });
+        callable.map(|row| (row.name.clone(), row)).collect()
+    };
+    pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
 }
 
 fn unknown(name: &str) -> ApiError {
