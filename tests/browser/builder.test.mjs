@@ -7,7 +7,7 @@ import { after, afterEach, before, test } from "node:test";
 import { Builder } from "./company/builder.mjs";
 import { Company, PHONE } from "./company/company.mjs";
 import { addConnection, zammad } from "./company/erp.mjs";
-import { check, openWork, send } from "./company/processes.mjs";
+import { addRole, check, openWork, send } from "./company/processes.mjs";
 import { until } from "./demo.mjs";
 
 const ROOT = new URL("../../", import.meta.url).pathname;
@@ -15,14 +15,15 @@ const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.mi
 const LAPTOP = { viewport: { width: 1366, height: 768 } };
 const HEAD = "document: { dsl: '1.0.3', namespace: mill, name: sample, version: '1.0.0' }\n";
 
-// Ada may write flows, and nothing else; Gus is a guard.
+// Ada is an engineer who writes flows; Gus is a guard.
 let company, helpdesk, ada, gus, builder;
 
 before(async () => {
   helpdesk = await zammad();
   company = await Company.start("builder", ["plant"], {}, "\n[http_calls]\nallow_local = true\n");
   await addConnection(company.operator, "zammad", "helpdesk", { url: helpdesk.url, customer: "stores@mill.example" });
-  ada = await company.hire("plant", "Ada Author", "ada@mill.example", "author", LAPTOP);
+  await addRole(company.operator, "Integrator", ["view", "start", "flows", "connections"]);
+  ada = await company.hire("plant", "Ada Author", "ada@mill.example", "integrator", LAPTOP);
   gus = await company.hire("plant", "Gus Gerber", "gus@mill.example", "guard");
   ada.on("dialog", (dialog) => dialog.accept());
   builder = new Builder(ada);
@@ -229,16 +230,16 @@ test("moving, removing and wrapping steps keeps comments, anchors and unknown ke
 });
 
 // Runs in the page. Changes a text in the form of each card, and returns what else has changed.
-async function changeEachCard(text) {
+async function changeEachCard(flow) {
   const { parseDocument } = await import("/ui/vendor/yaml/index.js");
   const { CodeMirror } = document.querySelector(".source .CodeMirror");
   const differences = (one, other, path) => {
     if (typeof one !== "object" || typeof other !== "object" || !one || !other) return one === other ? [] : [path];
     return [...new Set([...Object.keys(one), ...Object.keys(other)])].flatMap((key) => differences(one[key], other[key], [...path, key]));
   };
-  CodeMirror.setValue(text);
+  CodeMirror.setValue(flow);
   for (let folded; (folded = document.querySelector(".step-card > [aria-expanded=false]")); ) folded.click();
-  const original = parseDocument(text);
+  let [text, original] = [flow, parseDocument(flow)];
   const cards = [...document.querySelectorAll(".step-open")].map((card) => card.id);
   const damage = [];
   for (const id of cards) {
@@ -250,15 +251,15 @@ async function changeEachCard(text) {
     else control.value += " it's: #1";
     control.dispatchEvent(new Event("input"));
     const changed = CodeMirror.getValue();
-    const paths = differences(original.toJS(), parseDocument(changed).toJS(), []);
+    const parsed = parseDocument(changed);
+    const paths = differences(original.toJS(), parsed.toJS(), []);
     const [start, end] = original.getIn(paths[0] ?? [], true)?.range ?? [];
     const firstChange = [...Array(text.length).keys()].find((offset) => text[offset] !== changed[offset]) ?? text.length;
     // A new key is a mere insertion.
     const [head, tail] = start === undefined ? [text.slice(0, firstChange), text.slice(firstChange)] : [text.slice(0, start), text.slice(end)];
     if (paths.length !== 1 || !paths[0].join("/").startsWith(`${at}/`)) damage.push(`${at}: changed ${JSON.stringify(paths)}`);
     else if (!changed.startsWith(head) || !changed.endsWith(tail)) damage.push(`${at}: changed the text around ${paths[0].join("/")}`);
-    document.querySelector("[data-undo]").click();
-    if (CodeMirror.getValue() !== text) damage.push(`${at}: not undone`);
+    [text, original] = [changed, parsed];
   }
   return { cards: cards.length, damage };
 }

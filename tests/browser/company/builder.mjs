@@ -40,6 +40,7 @@ export class Builder {
       if (!(await control.isVisible())) await this.form.locator("details", { has: this.page.getByLabel(label, { exact: true }) }).locator("summary").click();
       const tag = await control.evaluate((element) => element.tagName);
       if (tag === "SELECT") for (const one of [value].flat()) await control.selectOption({ label: one });
+      else if (value === true) await control.check();
       else if (Array.isArray(value)) for (const part of value) await this.#write(control, label, part);
       else await control.fill(value);
     }

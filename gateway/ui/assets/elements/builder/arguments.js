@@ -1,6 +1,6 @@
 // The controls for the arguments of a call: a picker where the table in functions.js names one, and otherwise what the schema asks for.
 
-import { duration, grouped, labelled, line, lines, select, severalOf, yaml } from "./controls.js";
+import { checkbox, duration, grouped, labelled, line, lines, select, severalOf, yaml } from "./controls.js";
 import { isExpression, writeParts } from "./expressions.js";
 import { MAIN_ARGUMENTS, pickerOf } from "./functions.js";
 import { iconButton, knownWord, make, word } from "./page.js";
@@ -57,7 +57,7 @@ function argumentControl(form, path, schema, isRequired) {
   if (binding.value === "") binding.value = undefined;
   const isCatalogue = scope.installation.functions.has(step.call);
   const picker = isCatalogue ? pickerOf(step.call, name) : "";
-  const control = pickerControl(picker, binding, form, isRequired) ?? schemaControl(binding, form, path, schema);
+  const control = pickerControl(picker, binding, form, isRequired) ?? schemaControl(binding, form, path, schema, isRequired);
   const hint = isCatalogue ? knownWord(`hint-${step.call}-${name}`) : schema.description;
   if (hint) control.append(make("p", { class: "hint" }, hint));
   return control;
@@ -68,14 +68,16 @@ function argumentControl(form, path, schema, isRequired) {
  * @param {Form} form
  * @param {string[]} path
  * @param {Value} schema
+ * @param {boolean} isRequired
  */
-function schemaControl(binding, form, path, schema) {
+function schemaControl(binding, form, path, schema, isRequired) {
   const { value } = binding;
   const types = [schema.type ?? []].flat();
   const current = form.scope.describe(value);
+  if (path[0] === "continueIfNotOk" && typeof (value ?? false) === "boolean") return checkbox(binding);
   if (schema.enum || types[0] === "boolean") {
     const choices = (schema.enum ?? [true, false]).map((/** @type {Value} */ one) => ({ value: one, title: form.scope.describe(one, "choice") }));
-    return labelled(binding, select(binding, choices, { current }));
+    return labelled(binding, select(binding, choices, { empty: word(isRequired ? "choose" : "not-set"), current }));
   }
   if (isExpression(value) && ["array", "object"].includes(types[0])) return textWithFields(binding, form);
   if (types[0] === "array") return schema.items?.type === "string" && (value === undefined || Array.isArray(value)) ? lines(binding) : yaml(binding);

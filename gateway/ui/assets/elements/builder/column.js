@@ -82,7 +82,7 @@ function drawStep(view, step) {
   const summary = summaryOf(step, scope);
   const notes = [
     step.task.if !== undefined && word("only-if-note", { condition: scope.describeCondition(step.task.if) }),
-    step.task.then !== undefined && `→ ${targetTitle(step.task.then, step, scope)}`,
+    step.task.then !== undefined && step.action !== "refuse" && `→ ${targetTitle(step.task.then, step, scope)}`,
   ];
   const text = make(
     "span",

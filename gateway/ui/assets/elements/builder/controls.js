@@ -98,6 +98,16 @@ export function line({ id, label, value, write }, { suggestions = [], isCode = f
   return make("div", {}, control, list && make("datalist", { id: list }, ...suggestions.map((one) => make("option", { value: one }))));
 }
 
+/**
+ * For a value that is false unless it is set.
+ * @param {Binding} binding
+ */
+export function checkbox({ id, label, value, write }) {
+  const control = make("input", { id, type: "checkbox", checked: value === true });
+  control.addEventListener("change", () => write(control.checked || undefined));
+  return make("label", { class: "row" }, control, label);
+}
+
 /** @param {Binding} binding */
 export function number({ id, label, value, write }) {
   const control = make("input", { id, "aria-label": label, type: "number", step: "any", value: String(value ?? "") });

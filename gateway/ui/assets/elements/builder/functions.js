@@ -4,7 +4,7 @@
 
 /** @typedef {import("./values.js").Value} Value */
 
-/** @type {Record<string, { symbol: string, calls: string[] }>} The cards that "+" offers. The first function is the default. */
+/** @type {Record<string, { symbol: string, calls: string[] }>} The cards that "+" offers, with their actions: see `Step`. The first is the default. */
 export const CARDS = {
   ask: { symbol: "user-check", calls: ["human.task", "human.approval"] },
   wait: { symbol: "hourglass", calls: ["entry.wait-for-arrival", "entry.wait-for-measurement", "entry.wait-until", "wait"] },
@@ -13,7 +13,7 @@ export const CARDS = {
   reserve: { symbol: "square-parking", calls: ["resource.allocate", "resource.release", "resource.releaseAll"] },
   access: { symbol: "key-round", calls: ["credential.issue", "access.grant", "access.revoke", "credential.revoke", "access.addMember", "access.removeMember"] },
   message: { symbol: "send", calls: ["notify.send", "notify.broadcast"] },
-  decide: { symbol: "split", calls: [] },
+  decide: { symbol: "split", calls: ["switch", "refuse"] },
 };
 
 /** @type {Record<string, string>} For the other functions, by the first part of their names. */
@@ -21,7 +21,7 @@ export const SYMBOLS = { entry: "database", visit: "id-card", audit: "scroll-tex
 
 /** @type {Record<string, string[]>} The arguments that a form begins with. Others follow if they are required or set, or else under "More". */
 export const MAIN_ARGUMENTS = {
-  "human.task": ["title", "to", "checks", "show", "ask", "due", "escalate"],
+  "human.task": ["title", "to", "checks", "continueIfNotOk", "show", "ask", "due", "escalate"],
   "human.approval": ["question", "to", "show", "due", "escalate"],
   "entry.wait-for-arrival": ["device", "when", "match", "during", "otherwise"],
   "entry.wait-for-measurement": ["device", "when", "value", "save", "match", "above", "otherwise"],
@@ -88,6 +88,9 @@ export function cardOf(call) {
  */
 export function newTask(call) {
   if (call === "wait") return { wait: "PT10M" };
+  // The empty condition keeps the flow from being deployed until it has one.
+  if (call === "switch") return { switch: [{ case1: { when: "", then: "end" } }, { otherwise: { then: "continue" } }] };
+  if (call === "refuse") return { set: { outcome: "refused" }, then: "end" };
   if (call === "credential.issue") return { call, export: { as: "$context + { pass: . }" } };
   if (call === "access.grant") return { call, with: { credential: `\${ ${PASS}.credentialId }` } };
   if (call === "resource.allocate") return { call, with: { queue: "fifo" } };
@@ -99,7 +102,7 @@ export function newTask(call) {
  * @returns {Value[]}
  */
 export function newTasks(card) {
-  // The empty condition keeps the flow from being deployed until it has one.
-  if (card === "decide") return [{ switch: [{ case1: { when: "", then: "end" } }, { otherwise: { then: "continue" } }] }];
-  return CARDS[card].calls.slice(0, card === "access" ? 2 : 1).map(newTask).concat(card === "system" ? [{ call: "" }] : []);
+  const [first = "", second] = CARDS[card].calls;
+  // A pass alone opens nothing.
+  return (card === "access" ? [first, second] : [first]).map(newTask);
 }

@@ -29,7 +29,7 @@ export class Installation {
     const lists = ["roles", "people", "devices", "pools", "areas", "flows"].map(async (name) => (this.lists[name] = await readList(name)));
     await Promise.all([...lists, this.loadRegisters(), this.#loadFunctions(), this.#loadConnections(), this.#loadSettings(flow, site)]);
     const profiles = new Set(this.lists.devices.map((device) => device.profile));
-    await Promise.all([...profiles].map(async (name) => this.profiles.set(name, await readResource("profile", name))));
+    await Promise.all([...profiles].map(async (name) => this.profiles.set(name, (await request(`/api/v1/resources/profile/${name}`))?.data)));
   }
 
   async loadRegisters() {
@@ -55,13 +55,16 @@ export class Installation {
     }
   }
 
-  // `/connections` needs a permission that authors of flows do not have.
   async #loadConnections() {
-    const read = async (/** @type {Value} */ { name, title, connector }) => {
-      const declared = await readResource("connector", connector);
-      return { name, title: title || `${declared?.title ?? connector} (${name})`, connector, operations: declared?.operations ?? {} };
-    };
-    this.connections = await Promise.all((await readList("resources/connection")).map(read));
+    let rows = (await request("/api/v1/operations"))?.data;
+    // Gateways of earlier releases show operations only to those who manage connections.
+    rows ??= await Promise.all((await readList("connections")).map(async (row) => (await request(`/api/v1/connections/${row.name}`))?.data ?? row));
+    this.connections = rows.map((/** @type {Value} */ { name, title, connector, product, operations = [] }) => ({
+      name,
+      title: title || (name === connector ? product : `${product} (${name})`),
+      connector,
+      operations: Object.fromEntries(operations.map((/** @type {Value} */ operation) => [operation.function.split(".")[1], operation])),
+    }));
   }
 
   /**
@@ -85,14 +88,6 @@ async function readList(path) {
     query.set("after", answer.next);
   }
   return rows;
-}
-
-/**
- * @param {string} kind
- * @param {string} name
- */
-async function readResource(kind, name) {
-  return (await request(`/api/v1/resources/${kind}/${encodeURIComponent(name)}`))?.data;
 }
 
 /**

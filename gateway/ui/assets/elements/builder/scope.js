@@ -17,6 +17,9 @@ const RESULT_TYPES = { ok: "yes-no", found: "yes-no", active: "yes-no", delivere
 const TYPES_OF_SCHEMAS = { boolean: "yes-no", integer: "number", number: "number" };
 
 export class Scope {
+  /** By reference. @type {Map<string, string> | undefined} */
+  #titles;
+
   /**
    * @param {Value} flow
    * @param {import("./installation.js").Installation} installation
@@ -75,13 +78,12 @@ export class Scope {
    */
   results(step) {
     const operation = this.operation(step.call);
-    const example = operation?.examples?.find((/** @type {Value} */ one) => isObject(one.output))?.output ?? {};
-    const types = Object.entries(example).map(([name, value]) => [name, typeof value]);
-    const declared = Object.entries(operation?.result?.properties ?? {}).map(([name, schema]) => [name, [schema.type].flat()[0]]);
-    const own = (RESULTS[step.call] ?? []).map((name) => [name, RESULT_TYPES[name]]);
-    /** @type {[string, string][]} */
-    const all = Object.entries(Object.fromEntries([...types, ...declared, ...own]));
-    return all.filter(([name, type]) => /^[a-z]\w*$/i.test(name) && !["object", "array"].includes(type)).map(([name, type]) => ({
+    const example = isObject(operation?.example?.output) ? operation.example.output : {};
+    // Otherwise the flow only gets there if all checks are OK.
+    const reportsChecks = step.main.with?.continueIfNotOk === true;
+    const own = (RESULTS[step.call] ?? []).filter((name) => reportsChecks || !["ok", "notOk"].includes(name));
+    const all = [...Object.entries(example).map(([name, value]) => [name, typeof (value ?? "")]), ...own.map((name) => [name, RESULT_TYPES[name]])];
+    return all.filter(([name, type]) => /^[a-z]\w*$/i.test(name) && type !== "object").map(([name, type]) => ({
       reference: name === "notOk" ? '.notOk | join(", ")' : `.${name}`,
       title: knownWord(`result-${name}`) ?? sentenceCase(name),
       type: TYPES_OF_SCHEMAS[type] ?? type ?? "text",
@@ -122,10 +124,10 @@ export class Scope {
 
   /** @param {string} reference */
   referenceTitle(reference) {
-    const known = this.references().find((one) => one.reference === reference)?.title;
+    this.#titles ??= new Map(this.references().map((one) => [one.reference, one.title]));
     if (reference.startsWith(`${PASS}.`)) return word(reference.endsWith(".link") ? "pass-link" : "pass");
     const name = reference.replace(/ \|.*/, "").replace(/^\$\w+\.|^[$.]/, "");
-    return known ?? knownWord(`result-${name}`) ?? sentenceCase(name);
+    return this.#titles.get(reference) ?? knownWord(`result-${name}`) ?? sentenceCase(name);
   }
 
   /**

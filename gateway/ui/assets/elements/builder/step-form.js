@@ -44,12 +44,12 @@ export class Form {
     const { step, scope } = this;
     const { kind, call } = step;
     const { main, more } = kind === "call" && call && call !== "http" ? argumentControls(this) : { main: [], more: [] };
-    const isText = call === "http" || (step.lists.length === 0 && !["call", "switch", "wait"].includes(kind));
+    const isText = call === "http" || (step.lists.length === 0 && step.action === undefined);
     if (kind === "unknown") return [this.#source()];
     return [
       this.text.isShared(step.at) && make("p", { class: "banner small" }, icon("link"), make("span", {}, word("shared"))),
       call.startsWith("entry.wait") && !scope.register && make("p", { class: "banner warn small" }, icon("info"), make("span", {}, word("needs-register"))),
-      isText ? this.#source() : (kind === "call" || kind === "wait") && this.#action(),
+      isText ? this.#source() : step.action !== undefined && this.#action(),
       kind === "wait" && duration(this.bindMain(["wait"], word("how-long")), [], scope.describe(step.main.wait)),
       ...(kind === "switch" ? this.#cases() : main),
       more.length > 0 && folded("more", word("more"), ...more),
@@ -57,10 +57,10 @@ export class Form {
       this.#settings(),
       make("hr", {}),
       this.#stage(),
-      kind !== "switch" && conditionControl(this.#bind("if", word("only-if"), (one) => [...one.path, "if"]), this, word("always")),
+      (kind !== "switch" || step.task.if !== undefined) && conditionControl(this.#bind("if", word("only-if"), (one) => [...one.path, "if"]), this, word("always")),
       !["switch", "wait", "set", "raise"].includes(kind) && this.#timeLimit(),
       kind === "call" && this.#failure(),
-      kind !== "switch" && step.task.then !== undefined && this.#then(this.#bind("then", word("then"), (one) => [...one.path, "then"])),
+      step.action !== "refuse" && step.task.then !== undefined && this.#then(this.#bind("then", word("then"), (one) => [...one.path, "then"])),
       !isText && folded("source", word("source"), this.#source()),
     ];
   }
@@ -88,7 +88,7 @@ export class Form {
   /** Which function of its card the step calls. */
   #action() {
     const { step, scope } = this;
-    const current = step.kind === "wait" ? "wait" : step.call;
+    const current = step.action ?? "";
     const card = cardOf(current);
     const choice = (/** @type {string} */ call, /** @type {string | undefined} */ group = undefined) => ({ value: call, title: functionTitle(call, scope), group });
     const ofSetting = scope.settings[current.split(".")[0]];
@@ -115,7 +115,7 @@ export class Form {
     const kept = Object.entries(renamed).filter(([name, value]) => name in properties && value !== undefined);
     if (kept.length > 0) task.with = { ...task.with, ...Object.fromEntries(kept) };
     // What is exported from the result of one function means nothing for another.
-    const rest = Object.entries(step.main).filter(([key]) => KEPT_WITH_ANOTHER_ACTION.includes(key));
+    const rest = Object.entries(step.main).filter(([key]) => KEPT_WITH_ANOTHER_ACTION.includes(key) && !(key === "then" && step.action === "refuse"));
     const main = { ...Object.fromEntries(rest), ...task };
     const changed = step.main === step.task ? { ...step, task: main, main } : { ...step, main };
     return text.set(step.path, rewrap(changed, {}, call === "wait" ? undefined : step.task.catch));
@@ -202,9 +202,9 @@ export class Form {
   }
 
   #timeLimit() {
-    const control = duration(this.bindMain(["timeout", "after"], word("too-long")), [], word("formula"));
     // A named timeout is declared under `use`.
     if (typeof this.step.main.timeout === "string") return undefined;
+    const control = duration(this.bindMain(["timeout", "after"], word("too-long")), [], word("formula"));
     control.append(make("p", { class: "hint" }, word("too-long-hint")));
     return control;
   }

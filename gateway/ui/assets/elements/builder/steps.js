@@ -5,7 +5,7 @@
 //     name: { if, metadata, try or do: [ the call, the task that saves ], catch }
 
 import { readParts } from "./expressions.js";
-import { asciiWords, isObject, valueAt } from "./values.js";
+import { asciiWords, isEqual, isObject, valueAt } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
 /** @typedef {import("./values.js").Path} Path */
@@ -19,6 +19,7 @@ import { asciiWords, isObject, valueAt } from "./values.js";
  * @property {Value} main The call; for other kinds, the task.
  * @property {Path} mainPath
  * @property {string} call The function without its version. Empty for other kinds.
+ * @property {string | undefined} action What the form offers to change: the function, `wait`, `switch`, or `refuse` for an end as refused.
  * @property {Record<string, string>} saves Expressions over the result, by field.
  * @property {{ role: string, path: Path }[]} lists The lists of steps inside it.
  */
@@ -61,7 +62,9 @@ export function stepAt(flow, at) {
     { role: "catch", path: [...path, "catch", "do"] },
   ].filter((list) => Array.isArray(valueAt(flow, list.path)) && (!inner || list.role === "catch"));
   const call = kind === "call" ? String(main.call ?? "").replace(/[:@].*/, "") : "";
-  return { at, path, name, kind, task, main, mainPath: [...path, ...(inner?.path ?? [])], call, saves: inner?.saves ?? {}, lists };
+  const refuses = isEqual(task.set, { outcome: "refused" }) && task.then === "end";
+  const action = refuses ? "refuse" : { call, wait: kind, switch: kind }[kind];
+  return { at, path, name, kind, action, task, main, mainPath: [...path, ...(inner?.path ?? [])], call, saves: inner?.saves ?? {}, lists };
 }
 
 /** @param {Value} task */

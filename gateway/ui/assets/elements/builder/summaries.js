@@ -12,16 +12,16 @@ import { isObject, pointer, sentenceCase } from "./values.js";
 /** @typedef {{ severity: string, text: string, argument?: string }} Problem */
 
 /** @type {Record<string, string>} */
-const KIND_SYMBOLS = { do: "list-checks", try: "life-buoy", fork: "git-fork", for: "repeat", switch: "split", wait: "hourglass", listen: "radio", emit: "megaphone", raise: "ban" };
+const KIND_SYMBOLS = { do: "list-checks", try: "life-buoy", fork: "git-fork", for: "repeat", listen: "radio", emit: "megaphone", raise: "ban" };
 // These are in the title of their card, or say nothing to a reader.
-const UNSUMMARISED = ["title", "question", "template", "command", "target", "device", "when", "value", "match", "queue", "credential", "show", "escalate", "otherwise", "above"];
+const UNSUMMARISED = ["title", "question", "template", "command", "target", "device", "when", "value", "match", "queue", "credential", "show", "escalate", "otherwise", "above", "continueIfNotOk"];
 
 /**
  * @param {Step} step
  * @param {Scope} scope
  */
-export function symbolOf({ kind, call }, scope) {
-  const card = kind === "call" ? cardOf(call) : { switch: "decide", wait: "wait" }[kind];
+export function symbolOf({ kind, call, action }, scope) {
+  const card = action === undefined ? undefined : cardOf(action);
   const isOwn = call in (scope.flow.use?.functions ?? {});
   const other = isOwn ? "workflow" : SYMBOLS[call.split(".")[0]];
   const name = (card === "system" && other) || (card ? CARDS[card].symbol : (KIND_SYMBOLS[kind] ?? "code"));
@@ -61,6 +61,7 @@ export function titleOf(step, scope) {
   const device = scope.describe(given.device ?? given.target, "device");
   if (kind === "wait" && scope.describe(step.main.wait, "duration")) return word("title-wait", { time: scope.describe(step.main.wait, "duration") ?? "" });
   if (kind === "switch" && /^decide\d*$/.test(name)) return word("card-decide");
+  if (step.action === "refuse") return word("call-refuse");
   if (kind !== "call") return sentenceCase(name) || word("kind-unknown");
   if (call === "") return word("card-system");
   if (call.startsWith("human.")) return (scope.describe(given.title ?? given.question) ?? sentenceCase(name)) || word("card-ask");
@@ -76,6 +77,7 @@ export function titleOf(step, scope) {
 export function summaryOf(step, scope) {
   const { kind, call, main } = step;
   if (kind === "switch") return casesOf(step).filter(({ when }) => when).map(({ when, then }) => `${scope.describeCondition(when)} → ${targetTitle(then, step, scope)}`).join(" · ");
+  if (step.action === "refuse") return "";
   if (kind !== "call") return [word(main.fork?.compete ? "kind-race" : `kind-${kind}`), ...stagesInside(scope.flow, step)].join(" · ");
   const isCatalogue = scope.installation.functions.has(call);
   const given = isObject(main.with) ? main.with : {};

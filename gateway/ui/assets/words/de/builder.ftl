@@ -185,6 +185,8 @@ builder-value-gone = Gegangen
 
 ## Funktionen
 builder-call-wait = Eine Zeit lang warten
+builder-call-switch = Den nächsten Schritt wählen
+builder-call-refuse = Als abgelehnt beenden
 builder-call-device-command = Befehl senden
 builder-call-device-list = Geräte suchen
 builder-call-device-read = Wert eines Geräts lesen
@@ -244,7 +246,8 @@ builder-argument-to = Wer
 builder-argument-title = Titel
 builder-argument-question = Frage
 builder-argument-checks = Prüfpunkte
-builder-argument-checklist = Prüfpunkte, die alle in Ordnung sein müssen
+builder-argument-continueIfNotOk = Weiter, wenn ein Punkt nicht in Ordnung ist
+builder-argument-checklist = Prüfpunkte, die ein Programm auslassen darf
 builder-argument-choices = Mögliche Antworten
 builder-argument-quorum = Wie viele zustimmen müssen
 builder-argument-show = Zeigt
@@ -318,4 +321,4 @@ builder-argument-workbook = Arbeitsmappe
 builder-argument-sheet = Tabellenblatt
 builder-hint-entry-wait-for-arrival-match = Der Kurzname dieses Felds muss der sein, den das Gerät meldet, etwa „plate“.
 builder-hint-entry-wait-for-measurement-value = So, wie das Gerät ihn meldet, etwa „kg“.
-builder-hint-human-task-checks = Der Ablauf geht auch weiter, wenn ein Punkt nicht in Ordnung ist. Der nächste Schritt kann davon abhängen.
+builder-hint-human-approval-question = Der Ablauf geht nach jeder Antwort weiter. Soll „Ablehnen“ ihn beenden, fügen Sie danach „Entscheiden“ hinzu.

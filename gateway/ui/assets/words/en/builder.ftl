@@ -185,6 +185,8 @@ builder-value-gone = Gone
 
 ## Functions
 builder-call-wait = Wait for some time
+builder-call-switch = Choose the next step
+builder-call-refuse = End as refused
 builder-call-device-command = Send a command
 builder-call-device-list = Find devices
 builder-call-device-read = Read a value of a device
@@ -244,7 +246,8 @@ builder-argument-to = Who
 builder-argument-title = Title
 builder-argument-question = Question
 builder-argument-checks = Checks
-builder-argument-checklist = Checks that must all be OK
+builder-argument-continueIfNotOk = Go on if a check is not OK
+builder-argument-checklist = Checks that a program may skip
 builder-argument-choices = Possible answers
 builder-argument-quorum = How many must agree
 builder-argument-show = Shows
@@ -318,4 +321,4 @@ builder-argument-workbook = Workbook
 builder-argument-sheet = Sheet
 builder-hint-entry-wait-for-arrival-match = The short name of this field must be the one that the device reports, such as “plate”.
 builder-hint-entry-wait-for-measurement-value = As the device reports it, such as “kg”.
-builder-hint-human-task-checks = The flow goes on also if a check is not OK. The next step can depend on that.
+builder-hint-human-approval-question = The flow goes on after any answer. To end it after “Reject”, add “Decide” as the next step.
