@@ -104,7 +104,7 @@ async fn show(app: App, ShowConnection { name }: ShowConnection) -> Result<Read<
 async fn list_operations(app: App, ListOperations { query }: ListOperations) -> Result<Page<CallableConnection>, ApiError> {
     let rows: Vec<_> = {
         let state = app.group.state().read();
-        let callable = state.connections().filter_map(|connection| {
+        let callable = state.all_connections().filter_map(|connection| {
             let connector = state.connector(&connection.connector)?;
             Some(CallableConnection {
                 name: connection.name.to_string(),
