@@ -90,6 +90,9 @@ test("a decision ends the flow, and a step that takes too long leads to the step
   await ada.getByLabel("Title").fill("Late answer");
   await builder.add("Ask somebody", { Action: "Ask for a decision", Question: "Go ahead?", Who: "Guard" });
   await builder.add("Decide", { If: "Answer", "Compared with": "Reject" });
+  await builder.add("Send a message", {}, "Decide");
+  await builder.shows("Decide", "“Answer” does not come from the step directly before this one");
+  await ada.press("Remove the step");
   const limit = { "If it takes longer than": "1", "Unit of “If it takes longer than”": "seconds", "If it fails": "Do the steps below its card, and go on" };
   await builder.add("Ask somebody", { "What to do": "Answer at once", Who: "Site engineer", ...limit });
   await ada.press("Add here");
@@ -188,11 +191,14 @@ test("a mistake is shown at its card and its control, and every view is accessib
   await builder.open();
   await ada.press("Add a step");
   await assertAccessible(ada, "cards");
-  await ada.press("Send a message");
-  await builder.add("Call a system", { Action: "Adds an internal note to a ticket", Number: "seven", Text: "Late again" });
+  await ada.press("Call a system");
+  await builder.fill({ Action: "Adds an internal note to a ticket", Number: "seven", Text: "Late again" });
   await builder.shows("Adds an internal note", "Number: this value is not allowed here");
   assert.equal(await builder.form.getByLabel("Number", { exact: true }).getAttribute("aria-invalid"), "true");
   await assertAccessible(ada, "mistake");
+  await builder.add("Send a message", {}, "Adds an internal note to a ticket");
+  await builder.card("Adds an internal note").click();
+  await until("the text is checked", () => ada.locator(".findings .bad", { hasText: "notify.send" }).count());
   await ada.press("Deploy");
   await ada.getByText("Not deployed: a step still lacks a value").waitFor();
   assert.equal(await builder.form.locator("h2").innerText(), "Send a message");
@@ -241,7 +247,7 @@ async function changeEachCard(flow) {
   for (let folded; (folded = document.querySelector(".step-card > [aria-expanded=false]")); ) folded.click();
   let [text, original] = [flow, parseDocument(flow)];
   const cards = [...document.querySelectorAll(".step-open")].map((card) => card.id);
-  const damage = [];
+  const damage = [...document.querySelectorAll(".step-card > .step-problem")].map((problem) => `${problem.parentElement.firstChild.id}: ${problem.textContent}`);
   for (const id of cards) {
     const at = JSON.parse(document.getElementById(id).dataset.at).join("/");
     document.getElementById(id).click();

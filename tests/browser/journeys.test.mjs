@@ -328,8 +328,17 @@ test("a flow author sees mistakes and the picture while typing", async () => {
   await page.locator("li", { hasText: "spalla/visitor:" }).getByRole("link", { name: "Last run" }).click();
   await page.locator("#step-1 pre").first().waitFor();
   await page.open("/flows/edit");
+  await page.click("[data-view=code]");
+  const text = (await page.inputValue("#text")).replace("do: []", `# Asks a guard, and records the answer.
+do:
+  - askGuard:
+      call: human.approval
+      with: { to: 'role:guard', question: Is everything in order?, choices: [ yes, no ] }
+  - record:
+      call: audit.note
+      with: { subject: patrol, text: '\${ "answer: " + .choice }' }`);
+  await write(text);
   await page.locator(".picture svg").waitFor();
-  const text = await page.inputValue("#text");
   await write(text.replace("human.approval", "human.aproval"));
   await page.locator(".findings .bad", { hasText: "human.approval" }).waitFor();
   await page.click(".findings .bad button");

@@ -167,6 +167,7 @@ test("a list in a request gets more rows, and comes back with a mistake at its c
 test("with reduced motion, the numbers of the editor's lines stand beside the text", async () => {
   const page = await demo.as("ada", { reducedMotion: "reduce" });
   await page.open("/flows/edit");
+  await page.click("[data-view=code]");
   const number = await page.locator(".CodeMirror-code .CodeMirror-linenumber").first().boundingBox();
   const line = await page.locator(".CodeMirror-code .CodeMirror-line").first().boundingBox();
   await page.context().close();

@@ -84,7 +84,7 @@ export class FlowBuilder extends HTMLElement {
   openUnfinished() {
     const scope = this.#scope;
     const steps = allSteps(scope.flow);
-    const unfinished = steps.find((step) => problemsOf(step, [], scope, true).length > 0);
+    const unfinished = steps.find((step) => problemsOf(step, [], scope, true).some(({ severity }) => severity === "missing"));
     // Only the gateway decides what cannot be deployed.
     if (!unfinished || !this.#findings.some(({ severity }) => severity === "error")) return false;
     const around = steps.filter(({ path }) => pointer(unfinished.at).startsWith(`${pointer(path)}/`));

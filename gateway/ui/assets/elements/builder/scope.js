@@ -113,7 +113,7 @@ export class Scope {
     }));
     const index = Number(step?.at.at(-1) ?? 0);
     const previous = step && index > 0 && step.at.at(-2) !== "branches" ? stepAt(this.flow, step.at.with(-1, index - 1)) : undefined;
-    const passesResult = previous && Object.keys(previous.saves).length === 0 && !previous.main.output && !previous.task.output;
+    const passesResult = previous && !previous.main.output && !previous.task.output;
     const others = [{ reference: "$workflow.id", title: word("run-number"), type: "text", group: word("group-others") }];
     if (step && allSteps(this.flow).some(({ call, main }) => call === "credential.issue" && /\bpass: \./.test(main.export?.as))) {
       others.push({ reference: `${PASS}.credentialId`, title: word("pass"), type: "pass", group: word("group-others") });

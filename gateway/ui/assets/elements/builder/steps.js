@@ -77,8 +77,16 @@ function wrappedCall(task) {
   const path = [key, 0, Object.keys(body[0])[0]];
   if (body.length === 1) return key === "try" ? { path, saves: {} } : null;
   const saves = saving?.with?.values;
-  const onlySaves = saving?.call === "entry.save-values" && Object.keys(saving).length === 2 && isObject(saves) && !saving.with.register;
+  const onlySaves = isObject(saves) && isEqual(saving, savingTask(saves));
   return body.length === 2 && onlySaves && Object.values(saves).every(isResult) ? { path, saves } : null;
+}
+
+/**
+ * It passes the result on, so that the next step can read it too.
+ * @param {Record<string, string>} saves
+ */
+function savingTask(saves) {
+  return { call: "entry.save-values", with: { values: saves }, output: { as: "$input" } };
 }
 
 /** @param {Value} value */
@@ -111,7 +119,7 @@ export function rewrap(step, saves, handler) {
   const main = isWrapped ? step.main : Object.fromEntries(entries.filter(([key]) => !isOuter(key)));
   const [mainName = `${step.name}Call`, savingName = `${step.name}Result`] = (step.task.try ?? step.task.do ?? []).flatMap(Object.keys);
   const body = [{ [mainName]: main }];
-  if (Object.keys(saves).length > 0) body.push({ [savingName]: { call: "entry.save-values", with: { values: saves } } });
+  if (Object.keys(saves).length > 0) body.push({ [savingName]: savingTask(saves) });
   if (handler) return { ...outer, try: body, catch: handler };
   // If both have a key such as `export`, one task cannot hold them.
   const isOneTask = body.length === 1 && !Object.keys(main).some((key) => key in outer);

@@ -1,5 +1,6 @@
 // What a card says about its step: a symbol, a title, one line, and what is wrong with it.
 
+import { readCondition, readParts } from "./expressions.js";
 import { CARDS, MAIN_ARGUMENTS, SYMBOLS, cardOf, pickerOf } from "./functions.js";
 import { icon, knownWord, logo, make, word } from "./page.js";
 import { stagesInside, stepsIn } from "./steps.js";
@@ -157,7 +158,30 @@ export function problemsOf(step, findings, scope, isUnfolded) {
     const text = /must match/.test(finding.message) ? word("does-not-fit") : sentenceOf(finding).replace(`“${step.call}”: `, "");
     return [{ severity: finding.severity, argument, text: argument ? `${argumentTitle(step.call, argument, properties[argument])}: ${text}` : text }];
   });
+  problems.push(...lostResults(step, scope).map((name) => ({ severity: "warning", argument: undefined, text: word("lost-result", { name }) })));
   return missing.length > 0 ? [{ severity: "missing", text: word("missing", { names: missing.join(", ") }) }, ...problems] : problems;
+}
+
+/**
+ * The titles of results that a step reads, and that an earlier step returns but the one directly before it does not. They would be null, so
+ * a rejection would count as an approval.
+ * @param {Step} step
+ * @param {Scope} scope
+ */
+function lostResults(step, scope) {
+  const clauses = [step.task.if, ...casesOf(step).map(({ when }) => when)].flatMap((condition) => readCondition(condition) ?? []);
+  const texts = [step.main.with, step.main.with?.data, step.main.with?.values].flatMap((given) => (isObject(given) ? Object.values(given) : []));
+  const parts = texts.flatMap((value) => readParts(value) ?? []).filter((part) => typeof part !== "string");
+  const read = [...clauses, ...parts].map(({ reference }) => reference).filter((reference) => reference.startsWith("."));
+  if (read.length === 0 || step.at.at(-2) === "branches") return [];
+  // These pass their input on.
+  const earlier = stepsIn(scope.flow, step.at.slice(0, -1)).slice(0, Number(step.at.at(-1))).filter(({ action = "" }) => !["switch", "wait", "refuse"].includes(action));
+  const last = earlier.at(-1);
+  const isKnown = last && (scope.installation.functions.has(last.call) || scope.operation(last.call));
+  if (!isKnown || [last.task.then, last.task.output, last.main.output].some(Boolean)) return [];
+  const returned = (/** @type {Step} */ one) => scope.results(one).map(({ reference }) => reference);
+  const lost = read.filter((reference) => earlier.some((one) => returned(one).includes(reference)) && !returned(last).includes(reference));
+  return [...new Set(lost)].map((reference) => scope.referenceTitle(reference));
 }
 
 /**

@@ -33,6 +33,7 @@ builder-removed = „{ $step }“ entfernt.
 builder-close = Schließen
 builder-missing = Es fehlt noch: { $names }
 builder-does-not-fit = dieser Wert ist hier nicht erlaubt
+builder-lost-result = „{ $name }“ stammt nicht vom Schritt direkt davor. Verschieben Sie diesen Schritt oder speichern Sie das Ergebnis in einem Feld.
 builder-target-of = Ziel: { $target }
 builder-only-if-note = Nur wenn: { $condition }
 builder-title-wait = { $time } warten

@@ -33,6 +33,7 @@ builder-removed = Removed “{ $step }”.
 builder-close = Close
 builder-missing = Still missing: { $names }
 builder-does-not-fit = this value is not allowed here
+builder-lost-result = “{ $name }” does not come from the step directly before this one. Move this step, or save the result in a field.
 builder-target-of = Target: { $target }
 builder-only-if-note = Only if { $condition }
 builder-title-wait = Wait { $time }
