@@ -96,7 +96,6 @@ test("the process for lorries is built from an empty page", async () => {
   const isOff = { "Only if": "Deviation", Comparison: "is beyond plus or minus", "Compared with": "2" };
   await builder.add("Call a system", { Action: "Creates a ticket", Title: ["The weight of ", { field: "Number plate" }, " is off"], ...isOff });
   await page.save("ticket-form");
-  if (process.env.SHOW) console.log(await builder.text());
   await builder.deploy();
   console.log(`the process for lorries, with its register: ${company.effort.clicks} clicks, ${company.effort.fields} fields`);
 });
