@@ -235,6 +235,21 @@ test("moving, removing and wrapping steps keeps comments, anchors and unknown ke
   assert.match(await builder.text(), /title: Look around\n\n- three: \{ call: audit.note, with: \{ subject: a, text: b \} \}\n# The end.\n$/);
 });
 
+test("the code of a step and its other controls follow each other", async () => {
+  await builder.open();
+  await builder.write(`${HEAD}do:\n  - ask:\n      call: human.task\n      with: { to: 'role:guard', title: Look }\n`);
+  await builder.card("Look").click();
+  await builder.fill({ "What to do": "Listen" });
+  const code = builder.form.getByLabel("Code of this step");
+  assert.match(await code.inputValue(), /title: Listen/);
+  await builder.fill({ "Code of this step": "ask: [" });
+  await builder.form.getByText("This is not valid YAML yet").waitFor();
+  assert.match(await builder.text(), /title: Listen/);
+  await code.fill("ask:\n  call: human.task # Mine.\n  with: { to: 'role:host', title: Wait }");
+  assert.equal(await builder.form.getByLabel("What to do", { exact: true }).innerText(), "Wait");
+  assert.equal(await builder.text(), `${HEAD}do:\n  - ask:\n      call: human.task # Mine.\n      with: { to: 'role:host', title: Wait }\n`);
+});
+
 // Runs in the page. Changes a text in the form of each card, and returns what else has changed.
 async function changeEachCard(flow) {
   const { parseDocument } = await import("/ui/vendor/yaml/index.js");

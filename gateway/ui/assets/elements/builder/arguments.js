@@ -208,7 +208,8 @@ function pairs(binding, form) {
   const bind = (/** @type {string} */ name) => form.bindMain(["with", argument, name], scope.fieldTitle(name, register) || sentenceCase(name));
   const rows = Object.keys(binding.value ?? {}).map((name) => {
     const one = bind(name);
-    const control = textWithFields({ ...one, write: (value, isTyping) => one.write(value ?? null, isTyping) }, form, typeof one.value === "number");
+    const isNumber = scope.fields(register).some((field) => field.name === name && field.type === "number");
+    const control = textWithFields({ ...one, write: (value, isTyping) => one.write(value ?? null, isTyping) }, form, isNumber);
     return make("div", { class: "removable" }, control, iconButton("x", word("remove-one", { name: one.label }), { onclick: () => one.write(undefined) }));
   });
   const rest = scope.fields(register).filter(({ name, formula }) => !formula && !(name in (binding.value ?? {})));

@@ -8,9 +8,9 @@ import { EditRefused, FlowText } from "./flow-text.js";
 import { newTasks } from "./functions.js";
 import { drawHead, withTitle } from "./head.js";
 import { Installation } from "./installation.js";
-import { icon, iconButton, make, redraw, word } from "./page.js";
+import { icon, iconButton, make, redraw, replaceSiblings, word } from "./page.js";
 import { Scope } from "./scope.js";
-import { Form } from "./step-form.js";
+import { Form, SOURCE_ID } from "./step-form.js";
 import { allSteps, freeName, stepAt } from "./steps.js";
 import { problemLine, problemsOf, sentenceOf, symbolOf, titleOf } from "./summaries.js";
 import { isObject, pointer, valueAt } from "./values.js";
@@ -127,7 +127,7 @@ export class FlowBuilder extends HTMLElement {
     } catch (error) {
       if (!(error instanceof EditRefused)) throw error;
       // A text area says itself that its YAML is unfinished.
-      if (typedIn !== "step-source") redraw(this.#status, [problemLine({ severity: "error", text: word("refused") })]);
+      if (typedIn !== SOURCE_ID) redraw(this.#status, [problemLine({ severity: "error", text: word("refused") })]);
       if (!typedIn) this.#draw();
       return false;
     }
@@ -151,6 +151,8 @@ export class FlowBuilder extends HTMLElement {
     this.#text = changed;
     this.#editor.replaceRange(after.slice(start, after.length - end), this.#editor.posFromIndex(start), this.#editor.posFromIndex(before.length - end));
     this.#status.replaceChildren();
+    // The other controls show the same values as the code of the step.
+    if (this.#typedIn === SOURCE_ID) this.#drawForm();
     if (isTyping) return this.#drawColumn();
     // Their pointers may lead to other steps now.
     if (before !== after) this.#findings = [];
@@ -179,7 +181,7 @@ export class FlowBuilder extends HTMLElement {
       const changed = edit(text, step);
       // The steps for a failure are shown when the form has added them.
       if (stepAt(changed.value, at).lists.length > step.lists.length) this.#unfolded.add(foldKey(step));
-      return typedIn === "step-source" ? changed : this.#named(changed, at);
+      return typedIn === SOURCE_ID ? changed : this.#named(changed, at);
     }, typedIn);
   };
 
@@ -191,9 +193,9 @@ export class FlowBuilder extends HTMLElement {
   #named(text, at) {
     const step = stepAt(text.value, at);
     const isTarget = JSON.stringify(text.value).includes(`"then":${JSON.stringify(step.name)}`);
-    if (!this.#added.has(step.name) || step.kind !== "call" || step.main !== step.task || isTarget) return text;
+    if (!this.#added.has(step.name) || step.action === undefined || step.main !== step.task || isTarget) return text;
     const others = allSteps(text.value).map(({ name }) => name).filter((name) => name !== step.name);
-    const name = freeName(titleOf(step, new Scope(text.value, this.#installation)), others);
+    const name = nameFor(step, new Scope(text.value, this.#installation), others);
     this.#added.add(name);
     return name === step.name ? text : text.rename(at, name);
   }
@@ -207,7 +209,7 @@ export class FlowBuilder extends HTMLElement {
     const scope = this.#scope;
     const taken = allSteps(scope.flow).map(({ name }) => name);
     const items = tasks.map((task) => {
-      const name = freeName(task.switch ? "decide" : titleOf(stepAt([{ step: task }], [0]), scope), taken);
+      const name = nameFor(stepAt([{ step: task }], [0]), scope, taken);
       taken.push(name);
       this.#added.add(name);
       return { [name]: task };
@@ -329,13 +331,8 @@ export class FlowBuilder extends HTMLElement {
     const body = make("fieldset", { class: "step-form", disabled: !this.#mayEdit }, ...form.draw());
     if (!this.#mayEdit) for (const box of body.querySelectorAll("[role=textbox]")) Object.assign(box, { contentEditable: "false", ariaReadOnly: "true" });
     for (const { id } of this.#panel.querySelectorAll("details[open]")) body.querySelector(`#${id}`)?.setAttribute("open", "");
-    // The text of the step and its other controls show the same values, so each is drawn anew before the user turns to it.
-    body.addEventListener("focusin", ({ target }) => {
-      const isSource = /** @type {HTMLElement} */ (target).id === "step-source";
-      if (!this.#typedIn || isSource === (this.#typedIn === "step-source")) return;
-      this.#typedIn = undefined;
-      this.#draw();
-    });
+    const typed = this.#typedIn === SOURCE_ID ? this.#panel.querySelector(`.step-form > :has(#${SOURCE_ID}:focus)`) : null;
+    if (typed) return replaceSiblings(typed, [...body.children], body.querySelector(`:scope > :has(#${SOURCE_ID})`));
     redraw(this.#panel, [header, body]);
   }
 
@@ -344,6 +341,8 @@ export class FlowBuilder extends HTMLElement {
     if (!this.#selected) return;
     const [scope, step] = [this.#scope, stepAt(this.#text.value, this.#selected)];
     this.#part("#step-title").textContent = titleOf(step, scope);
+    const source = this.#panel.querySelector(`#${SOURCE_ID}:not(:focus)`);
+    if (source instanceof HTMLTextAreaElement && this.#typedIn && this.#typedIn !== SOURCE_ID) source.value = this.#text.source(step.at);
     const problems = problemsOf(step, this.#findings, scope, false);
     for (const shown of this.#panel.querySelectorAll("[data-finding]")) shown.remove();
     for (const field of this.#panel.querySelectorAll("[data-argument]")) {
@@ -353,6 +352,16 @@ export class FlowBuilder extends HTMLElement {
       if (own.length > 0) field.closest("details")?.setAttribute("open", "");
     }
   }
+}
+
+/**
+ * @param {Step} step
+ * @param {Scope} scope
+ * @param {string[]} taken
+ */
+function nameFor(step, scope, taken) {
+  // The title of a switch is its name.
+  return freeName(step.kind === "switch" ? "decide" : titleOf(step, scope), taken);
 }
 
 customElements.define("flow-builder", FlowBuilder);

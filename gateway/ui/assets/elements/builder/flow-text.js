@@ -122,6 +122,9 @@ export class FlowText {
     const hasEntries = node?.items?.length > 0 && Object.keys(after ?? {}).length > 0;
     if (hasEntries && YAML.isSeq(node) && Array.isArray(after)) return this.#patchList(path, before, after);
     if (!hasEntries || !YAML.isMap(node) || !isObject(after)) return this.#replace(path, after);
+    // In `[ name: value ]`, the mapping has no braces, and so no room for another key.
+    const isBare = node.flow && this.text[node.range[0]] !== "{";
+    if (isBare && !isEqual(Object.keys(before), Object.keys(after))) return this.#replace(path, after);
     /** @type {FlowText} */
     let changed = this;
     for (const [key, value] of Object.entries(after)) {

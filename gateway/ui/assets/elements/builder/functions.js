@@ -91,7 +91,7 @@ export function newTask(call) {
   // The empty condition keeps the flow from being deployed until it has one.
   if (call === "switch") return { switch: [{ case1: { when: "", then: "end" } }, { otherwise: { then: "continue" } }] };
   if (call === "refuse") return { set: { outcome: "refused" }, then: "end" };
-  if (call === "credential.issue") return { call, export: { as: "$context + { pass: . }" } };
+  if (call === "credential.issue") return { call, with: { holder: "" }, export: { as: "$context + { pass: . }" } };
   if (call === "access.grant") return { call, with: { credential: `\${ ${PASS}.credentialId }` } };
   if (call === "resource.allocate") return { call, with: { queue: "fifo" } };
   return call.startsWith("notify.") ? { call, with: { template: "message" } } : { call };

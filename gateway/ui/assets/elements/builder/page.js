@@ -79,3 +79,16 @@ export function redraw(parent, children) {
   parent.scrollTop = scrollTop;
   if (focused) document.getElementById(focused)?.focus({ preventScroll: true });
 }
+
+/**
+ * Replaces everything beside an element, which keeps its focus and its caret.
+ * @param {Element} kept
+ * @param {Element[]} elements
+ * @param {Element | null} counterpart The one of `elements` that `kept` stands in for.
+ */
+export function replaceSiblings(kept, elements, counterpart) {
+  for (const sibling of [...(kept.parentElement?.children ?? [])].filter((child) => child !== kept)) sibling.remove();
+  const place = counterpart ? elements.indexOf(counterpart) : elements.length;
+  kept.before(...elements.slice(0, place));
+  kept.after(...elements.slice(place + 1));
+}

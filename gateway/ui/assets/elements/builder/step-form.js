@@ -17,6 +17,7 @@ import { isObject, sentenceCase, valueAt, withValue } from "./values.js";
 /** @typedef {import("./flow-text.js").FlowText} FlowText */
 /** @typedef {(edit: (text: FlowText, step: Step) => FlowText, typedIn?: string) => boolean} Change `typedIn`: the id of a control. */
 
+export const SOURCE_ID = "step-source";
 const RETRY = { delay: "PT1M", limit: { attempt: { count: 3 } } };
 const KEPT_WITH_ANOTHER_ACTION = ["if", "metadata", "then", "timeout"];
 
@@ -117,8 +118,7 @@ export class Form {
     // What is exported from the result of one function means nothing for another.
     const rest = Object.entries(step.main).filter(([key]) => KEPT_WITH_ANOTHER_ACTION.includes(key) && !(key === "then" && step.action === "refuse"));
     const main = { ...Object.fromEntries(rest), ...task };
-    const changed = step.main === step.task ? { ...step, task: main, main } : { ...step, main };
-    return text.set(step.path, rewrap(changed, {}, call === "wait" ? undefined : step.task.catch));
+    return text.set(step.path, step.main === step.task ? main : rewrap({ ...step, main }, {}, call === "wait" ? undefined : step.task.catch));
   }
 
   #cases() {
@@ -227,8 +227,8 @@ export class Form {
   }
 
   #source() {
-    const id = "step-source";
-    return sourceText({ id, label: word("source-label") }, this.text.source(this.step.at), (typed) => this.change((text, step) => text.withSource(step.at, typed), id));
+    const apply = (/** @type {string} */ typed) => this.change((text, step) => text.withSource(step.at, typed), SOURCE_ID);
+    return sourceText({ id: SOURCE_ID, label: word("source-label") }, this.text.source(this.step.at), apply);
   }
 }
 

@@ -78,7 +78,7 @@ export function titleOf(step, scope) {
 export function summaryOf(step, scope) {
   const { kind, call, main } = step;
   if (kind === "switch") return casesOf(step).filter(({ when }) => when).map(({ when, then }) => `${scope.describeCondition(when)} → ${targetTitle(then, step, scope)}`).join(" · ");
-  if (step.action === "refuse") return "";
+  if (step.action === "refuse" || step.action === "wait") return "";
   if (kind !== "call") return [word(main.fork?.compete ? "kind-race" : `kind-${kind}`), ...stagesInside(scope.flow, step)].join(" · ");
   const isCatalogue = scope.installation.functions.has(call);
   const given = isObject(main.with) ? main.with : {};
@@ -94,7 +94,7 @@ export function summaryOf(step, scope) {
   });
   const saved = Object.keys(step.saves).map((field) => scope.fieldTitle(field)).join(", ");
   const system = isCatalogue ? "" : (scope.connection(call)?.title ?? scope.settings[call.split(".")[0]]?.title);
-  return [system, ...facts, saved && `→ ${saved}`].filter(Boolean).join(" · ");
+  return [system, ...facts, saved && `${word("argument-save")}: ${saved}`].filter(Boolean).join(" · ");
 }
 
 /**
