@@ -8,7 +8,7 @@ import { CARDS, cardOf, newTask } from "./functions.js";
 import { icon, make, word } from "./page.js";
 import { allSteps, freeName, rewrap, stageOf, stepsIn } from "./steps.js";
 import { casesOf, functionTitle, targetTitle, titleOf } from "./summaries.js";
-import { isObject, sentenceCase, valueAt, withValue } from "./values.js";
+import { isEqual, isObject, sentenceCase, valueAt, withValue } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
 /** @typedef {import("./values.js").Path} Path */
@@ -211,9 +211,7 @@ export class Form {
 
   #failure() {
     const { step, scope } = this;
-    const handler = step.task.catch;
-    const keys = Object.keys(handler ?? {}).join();
-    const value = handler === undefined ? "stop" : ({ do: "go-on", retry: "retry" }[keys] ?? "own");
+    const value = failureMode(step.task.catch);
     const write = (/** @type {string} */ mode) => this.change((text, one) => {
       const note = { call: "audit.note", with: { subject: "${ $workflow.id }", text: writeParts([word("failed-note", { step: titleOf(one, scope) })]) } };
       const chosen = { retry: { retry: RETRY }, "go-on": { do: [{ [`${one.name}Failed`]: note }] } }[mode];
@@ -223,13 +221,20 @@ export class Form {
     const mayRetry = Boolean(scope.operation(step.call)) && !scope.operation(step.call).opens;
     const choices = ["stop", ...(mayRetry ? ["retry"] : []), "go-on"].map((mode) => ({ value: mode, title: word(`failure-${mode}`) }));
     const binding = { id: "step-failure", label: word("if-it-fails"), value, write };
-    return labelled(binding, select(binding, choices, { empty: null, current: word("failure-own") }));
+    return labelled(binding, select(binding, choices, { empty: null, current: word(`failure-${value}`) }));
   }
 
   #source() {
     const apply = (/** @type {string} */ typed) => this.change((text, step) => text.withSource(step.at, typed), SOURCE_ID);
     return sourceText({ id: SOURCE_ID, label: word("source-label") }, this.text.source(this.step.at), apply);
   }
+}
+
+/** @param {Value} handler The `catch` of a step. */
+function failureMode(handler) {
+  if (handler === undefined) return "stop";
+  if (isEqual(handler, { retry: RETRY })) return "retry";
+  return isEqual(Object.keys(handler ?? {}), ["do"]) ? "go-on" : "own";
 }
 
 /**

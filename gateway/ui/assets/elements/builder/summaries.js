@@ -38,7 +38,7 @@ export function symbolOf({ kind, call, action }, scope) {
 export function functionTitle(call, scope) {
   // What follows a comma in the title of an operation is an explanation.
   const declared = scope.installation.functions.get(call)?.title ?? scope.operation(call)?.title?.split(", ")[0];
-  return knownWord(`call-${call}`) ?? declared ?? sentenceCase(call.split(".").at(-1) ?? "");
+  return knownWord(`call-${call}`) ?? declared ?? call.split(".").map(sentenceCase).join(": ");
 }
 
 /**
