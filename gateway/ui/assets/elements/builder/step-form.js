@@ -8,7 +8,7 @@ import { CARDS, cardOf, newTask } from "./functions.js";
 import { icon, make, word } from "./page.js";
 import { allSteps, freeName, rewrap, stageOf, stepsIn } from "./steps.js";
 import { casesOf, functionTitle, targetTitle, titleOf } from "./summaries.js";
-import { isObject, sentenceCase, valueAt, withValue } from "./values.js";
+import { isEqual, isObject, sentenceCase, valueAt, withValue } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
 /** @typedef {import("./values.js").Path} Path */
@@ -17,6 +17,7 @@ import { isObject, sentenceCase, valueAt, withValue } from "./values.js";
 /** @typedef {import("./flow-text.js").FlowText} FlowText */
 /** @typedef {(edit: (text: FlowText, step: Step) => FlowText, typedIn?: string) => boolean} Change `typedIn`: the id of a control. */
 
+export const SOURCE_ID = "step-source";
 const RETRY = { delay: "PT1M", limit: { attempt: { count: 3 } } };
 const KEPT_WITH_ANOTHER_ACTION = ["if", "metadata", "then", "timeout"];
 
@@ -117,8 +118,7 @@ export class Form {
     // What is exported from the result of one function means nothing for another.
     const rest = Object.entries(step.main).filter(([key]) => KEPT_WITH_ANOTHER_ACTION.includes(key) && !(key === "then" && step.action === "refuse"));
     const main = { ...Object.fromEntries(rest), ...task };
-    const changed = step.main === step.task ? { ...step, task: main, main } : { ...step, main };
-    return text.set(step.path, rewrap(changed, {}, call === "wait" ? undefined : step.task.catch));
+    return text.set(step.path, step.main === step.task ? main : rewrap({ ...step, main }, {}, call === "wait" ? undefined : step.task.catch));
   }
 
   #cases() {
@@ -211,9 +211,7 @@ export class Form {
 
   #failure() {
     const { step, scope } = this;
-    const handler = step.task.catch;
-    const keys = Object.keys(handler ?? {}).join();
-    const value = handler === undefined ? "stop" : ({ do: "go-on", retry: "retry" }[keys] ?? "own");
+    const value = failureMode(step.task.catch);
     const write = (/** @type {string} */ mode) => this.change((text, one) => {
       const note = { call: "audit.note", with: { subject: "${ $workflow.id }", text: writeParts([word("failed-note", { step: titleOf(one, scope) })]) } };
       const chosen = { retry: { retry: RETRY }, "go-on": { do: [{ [`${one.name}Failed`]: note }] } }[mode];
@@ -223,13 +221,20 @@ export class Form {
     const mayRetry = Boolean(scope.operation(step.call)) && !scope.operation(step.call).opens;
     const choices = ["stop", ...(mayRetry ? ["retry"] : []), "go-on"].map((mode) => ({ value: mode, title: word(`failure-${mode}`) }));
     const binding = { id: "step-failure", label: word("if-it-fails"), value, write };
-    return labelled(binding, select(binding, choices, { empty: null, current: word("failure-own") }));
+    return labelled(binding, select(binding, choices, { empty: null, current: word(`failure-${value}`) }));
   }
 
   #source() {
-    const id = "step-source";
-    return sourceText({ id, label: word("source-label") }, this.text.source(this.step.at), (typed) => this.change((text, step) => text.withSource(step.at, typed), id));
+    const apply = (/** @type {string} */ typed) => this.change((text, step) => text.withSource(step.at, typed), SOURCE_ID);
+    return sourceText({ id: SOURCE_ID, label: word("source-label") }, this.text.source(this.step.at), apply);
   }
+}
+
+/** @param {Value} handler The `catch` of a step. */
+function failureMode(handler) {
+  if (handler === undefined) return "stop";
+  if (isEqual(handler, { retry: RETRY })) return "retry";
+  return isEqual(Object.keys(handler ?? {}), ["do"]) ? "go-on" : "own";
 }
 
 /**
