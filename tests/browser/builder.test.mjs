@@ -243,7 +243,7 @@ test("the code of a step and its other controls follow each other", async () => 
   const code = builder.form.getByLabel("Code of this step");
   assert.match(await code.inputValue(), /title: Listen/);
   await builder.fill({ "Code of this step": "ask: [" });
-  await builder.form.getByText("This is not valid YAML yet").waitFor();
+  await builder.form.getByRole("alert").filter({ hasText: "This is not valid YAML yet" }).waitFor();
   assert.match(await builder.text(), /title: Listen/);
   await code.fill("ask:\n  call: human.task # Mine.\n  with: { to: 'role:host', title: Wait }");
   assert.equal(await builder.form.getByLabel("What to do", { exact: true }).innerText(), "Wait");
