@@ -7,7 +7,7 @@ import { after, afterEach, before, test } from "node:test";
 import { Builder } from "./company/builder.mjs";
 import { Company, PHONE } from "./company/company.mjs";
 import { addConnection, zammad } from "./company/erp.mjs";
-import { addRole, check, openWork, send } from "./company/processes.mjs";
+import { check, openWork, send } from "./company/processes.mjs";
 import { until } from "./demo.mjs";
 
 const ROOT = new URL("../../", import.meta.url).pathname;
@@ -22,8 +22,7 @@ before(async () => {
   helpdesk = await zammad();
   company = await Company.start("builder", ["plant"], {}, "\n[http_calls]\nallow_local = true\n");
   await addConnection(company.operator, "zammad", "helpdesk", { url: helpdesk.url, customer: "stores@mill.example" });
-  await addRole(company.operator, "Integrator", ["view", "start", "flows", "connections"]);
-  ada = await company.hire("plant", "Ada Author", "ada@mill.example", "integrator", LAPTOP);
+  ada = await company.hire("plant", "Ada Author", "ada@mill.example", "author", LAPTOP);
   gus = await company.hire("plant", "Gus Gerber", "gus@mill.example", "guard");
   ada.on("dialog", (dialog) => dialog.accept());
   builder = new Builder(ada);

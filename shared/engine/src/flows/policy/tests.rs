@@ -145,17 +145,18 @@ fn a_visitor_with_the_address_of_a_declared_person_has_only_the_restrictions_of_
 ---
 { kind: person, id: ida@supplier.example, roles: [ contractor ], certificates: { insurance: '2030-12-31', safety-briefing: '2030-12-31' } }
 ---
-{ kind: policy, name: insured, mode: enforce, applies_to: { actions: [ grant ], areas: [ room/orion ] }, require: { certificates: [ insurance ] } }";
-    for (email, area, reason) in [
-        ("vera@family.example", "main", None),
-        ("Sam@Supplier.example", "main", Some("is valid until 2020-12-31")),
-        ("ida@supplier.example", "main", None),
-        ("ida@supplier.example", "room/orion", Some("is not a declared person")),
+{ kind: policy, name: insured, mode: enforce, applies_to: { actions: [ grant ], when: .input.strict }, require: { certificates: [ insurance ] } }";
+    for (email, is_strict, reason) in [
+        ("vera@family.example", false, None),
+        ("Sam@Supplier.example", false, Some("is valid until 2020-12-31")),
+        ("ida@supplier.example", false, None),
+        ("ida@supplier.example", true, Some("is not a declared person")),
     ] {
         let mut harness = with_policies(PolicyMode::Enforce, &[&flow]);
         let deploy = crate::declare::validation::deploy(&harness.state, resource::read(declared).unwrap(), Actor::system());
         harness.apply(deploy.unwrap()).reply.unwrap();
-        let id = harness.start(&format!(r#"{{"holder": "vera", "email": "{email}", "area": "{area}", "until": "2026-11-23T20:00:00Z"}}"#));
+        let pass = r#""holder": "vera", "area": "main", "until": "2026-11-23T20:00:00Z""#;
+        let id = harness.start(&format!(r#"{{{pass}, "email": "{email}", "strict": {is_strict}}}"#));
         sign(&mut harness);
         let denied = denial(&harness, &id);
         assert_eq!(denied.is_some(), reason.is_some(), "{email}: {denied:?}");
