@@ -105,7 +105,7 @@ async fn an_owner_repairs_an_entry_and_the_manager_reads_board_and_figures() {
     repair(&sven, &other, "close", &[("reason", "Withdrawn")]).await;
     shows(&sven, &format!("{other}/pass"), "No longer valid").await;
 
-    let figures = shows(&mia, "/registers/repair/figures?by=note", "0 open, 1 broken off").await;
+    let figures = shows(&mia, "/registers/repair/figures?by=note", "0 open, 1 refused or broken off").await;
     assert!(between(&figures, "id=\"groups\"", "</section>").contains("Rattles"), "{figures}");
     let late = unescape(between(&figures, "class=\"tile warn\" href=\"", "\""));
     assert!(mia.page(&late).await.contains("S-1"), "{late}");

@@ -176,13 +176,17 @@ impl Sight {
         }
     }
 
+    /// Whether the caller sees it without being asked.
+    pub fn views_work_item(&self, state: &State, item: &WorkItem, site: Option<&SiteId>) -> bool {
+        let register = item.owner.instance().and_then(|id| state.declared_registers().get(&state.open_entry(id)?.register));
+        self.views(site) && !register.is_some_and(|register| self.is_shut_out(state, register, site))
+    }
+
     /// `state`: that of the group that has it.
     pub fn sees_work_item(&self, state: &State, item: &WorkItem) -> bool {
         let site = state.building_of_work_item(item);
         let is_off_duty = || !self.is_remote && self.recipient_in(state, item, site.as_ref()).is_some();
-        let register = item.owner.instance().and_then(|id| state.declared_registers().get(&state.open_entry(id)?.register));
-        let is_shut_out = register.is_some_and(|register| self.is_shut_out(state, register, site.as_ref()));
-        (self.views(site.as_ref()) && !is_shut_out) || self.is_asked(state, item, site.as_ref()) || is_off_duty()
+        self.views_work_item(state, item, site.as_ref()) || self.is_asked(state, item, site.as_ref()) || is_off_duty()
     }
 
     /// A change can be about any building, so it is for those who see all, and for those who have proposed it or are asked.

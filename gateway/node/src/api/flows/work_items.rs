@@ -68,7 +68,8 @@ async fn list(app: App, principal: Principal, ListWorkItems { query }: ListWorkI
             .filter(|item| search.as_ref().is_none_or(|search| item.title().to_lowercase().contains(search)));
         for item in matching {
             let site = state.building_of_work_item(item);
-            let is_listed = !query.mine && sight.views(site.as_ref()) || sight.is_asked(&state, item, site.as_ref());
+            let is_listed =
+                (!query.mine && sight.views_work_item(&state, item, site.as_ref())) || sight.is_asked(&state, item, site.as_ref());
             if !is_listed || query.site.as_deref().is_some_and(|wanted| site.as_ref().is_none_or(|site| site.as_str() != wanted)) {
                 continue;
             }
