@@ -140,7 +140,7 @@ mod tests {
 
     const SCHEMA: &str = r#"{"type": "object", "properties": {
         "until": {"type": "string", "format": "date"}, "at": {"type": "string", "format": "date-time"}, "note": {"type": "string"},
-        "vehicles": {"type": "array", "items": {"type": "object", "properties": {
+        "loads": {"type": "array", "items": {"type": "object", "properties": {
             "plate": {"type": "string", "format": "plate"}, "kg": {"type": "number"}}}}}}"#;
 
     fn parsed(typed: &str) -> Result<Value, Vec<String>> {
@@ -150,18 +150,18 @@ mod tests {
 
     #[test]
     fn fields_are_parsed_wherever_the_schema_has_them() {
-        let typed = r#"{"until": "31.12.2020", "at": "5.1.2027 9:00", "vehicles": [{"plate": "m-a 1", "kg": "1.234,5"}]}"#;
-        let stored = r#"{"until": "2020-12-31", "at": "2027-01-05T09:00:00.000Z", "vehicles": [{"plate": "M-A 1", "kg": 1234.5}]}"#;
+        let typed = r#"{"until": "31.12.2020", "at": "5.1.2027 9:00", "loads": [{"plate": "m-a 1", "kg": "1.234,5"}]}"#;
+        let stored = r#"{"until": "2020-12-31", "at": "2027-01-05T09:00:00.000Z", "loads": [{"plate": "M-A 1", "kg": 1234.5}]}"#;
         assert_eq!(parsed(typed), Ok(json(stored)));
         assert_eq!(validate(&json(SCHEMA), &json(stored)), Ok(()));
         assert_eq!(parsed(r#"{"until": " "}"#), Ok(json("{}")));
-        let refused = parsed(r#"{"until": "none", "vehicles": [{"plate": "?", "kg": "1,234"}]}"#);
-        assert_eq!(refused.unwrap_err(), ["vehicles/0/kg ambiguous-number", "vehicles/0/plate not-plate", "until not-day"]);
+        let refused = parsed(r#"{"until": "none", "loads": [{"plate": "?", "kg": "1,234"}]}"#);
+        assert_eq!(refused.unwrap_err(), ["loads/0/kg ambiguous-number", "loads/0/plate not-plate", "until not-day"]);
     }
 
     #[test]
     fn what_was_valid_without_the_formats_stays_as_it_is() {
-        let typed = r#"{"at": "2027-01-05T09:00:00+01:00", "note": " 1,5 ", "other": null, "vehicles": [{"kg": 1.5}]}"#;
+        let typed = r#"{"at": "2027-01-05T09:00:00+01:00", "note": " 1,5 ", "other": null, "loads": [{"kg": 1.5}]}"#;
         assert_eq!(parsed(typed), Ok(json(typed)));
     }
 
