@@ -43,6 +43,8 @@ pub struct SeenInstance {
     pub stored: Option<InstanceRow>,
     pub site: Option<SiteId>,
     pub started_by: Actor,
+    /// `namespace/name`.
+    pub flow: String,
     pub sees_data: bool,
 }
 
@@ -96,16 +98,20 @@ impl Sight {
 
     /// As [`Self::sees_data`], for an instance of the flow `namespace/name`.
     pub fn sees_data_of(&self, mesh: &State, flow: &str, site: Option<&SiteId>, started_by: &Actor) -> bool {
-        let is_excepted = *started_by == self.actor || self.audit.contains(site);
-        let register = mesh.register_of_flow(flow);
-        self.sees_data(site, started_by) && (is_excepted || !register.is_some_and(|register| self.is_shut_out(mesh, register, site)))
+        self.sees_data(site, started_by) && (self.audit.contains(site) || !self.is_shut_out(mesh, flow, site, started_by))
     }
 
-    /// A register that names its viewers keeps the runs and work items of its entries from everybody else too.
-    pub fn is_shut_out(&self, state: &State, register: &Register, site: Option<&SiteId>) -> bool {
-        let roles: Vec<&RoleName> = register.owner.iter().chain(&register.editors).chain(&register.viewers).collect();
-        let has_role = self.person.as_ref().is_some_and(|person| state.has_any_role(&person.id, &roles, site));
-        !register.viewers.is_empty() && !self.flows.contains(site) && !has_role
+    /// A register that names its viewers keeps the runs and work items of its entries from everybody else too. The history does not
+    /// know whose sub-flow an instance was, so this holds for each sub-flow that such a register may have started.
+    pub fn is_shut_out(&self, state: &State, flow: &str, site: Option<&SiteId>, started_by: &Actor) -> bool {
+        let hides = |register: &Arc<Register>| {
+            let roles: Vec<&RoleName> = register.owner.iter().chain(&register.editors).chain(&register.viewers).collect();
+            !register.viewers.is_empty() && !self.person.as_ref().is_some_and(|person| state.has_any_role(&person.id, &roles, site))
+        };
+        if self.flows.contains(site) || *started_by == self.actor || !state.declared_registers().values().any(hides) {
+            return false;
+        }
+        state.register_of_flow(flow).is_some_and(hides) || started_by.is_flow() && state.registers_that_run(flow).into_iter().any(hides)
     }
 
     fn is_own_without_building(&self, site: Option<&SiteId>, started_by: &Actor) -> bool {
@@ -131,7 +137,7 @@ impl Sight {
         if !sees_data && !self.lists(site.as_ref(), &started_by) {
             return Err(missing());
         }
-        Ok(SeenInstance { running: running.map(|(_, running)| running), stored, site, started_by, sees_data })
+        Ok(SeenInstance { running: running.map(|(_, running)| running), stored, site, started_by, flow, sees_data })
     }
 
     /// Whether a work item for `to` that belongs to `site` is the caller's. `state` has the declared roles.
@@ -178,8 +184,8 @@ impl Sight {
 
     /// Whether the caller sees it without being asked.
     pub fn views_work_item(&self, state: &State, item: &WorkItem, site: Option<&SiteId>) -> bool {
-        let register = item.owner.instance().and_then(|id| state.declared_registers().get(&state.open_entry(id)?.register));
-        self.views(site) && !register.is_some_and(|register| self.is_shut_out(state, register, site))
+        let instance = item.owner.instance().and_then(|id| state.instance(id));
+        self.views(site) && !instance.is_some_and(|instance| self.is_shut_out(state, &instance.flow.full_name(), site, &instance.started_by))
     }
 
     /// `state`: that of the group that has it.

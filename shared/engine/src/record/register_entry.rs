@@ -95,6 +95,10 @@ pub struct Run {
     pub acted: BTreeSet<Arc<str>>,
     /// Such tasks that a person must confirm before they run.
     pub held: BTreeSet<Arc<str>>,
+    /// From when a person has skipped the signal of a device until a device or a person next answers, nothing operates a device unasked:
+    /// whoever only tidies up must not open a gate by that. The set has the tasks that have stopped for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unprompted: Option<BTreeSet<Arc<str>>>,
     /// A device or a person has reported its arrival.
     pub has_arrived: bool,
     pub timer: Option<Timestamp>,
@@ -163,5 +167,11 @@ impl Run {
     /// The flow may come to tasks again that it has run.
     pub fn hold_repetitions(&mut self) {
         self.held = self.acted.clone();
+        self.unprompted.iter_mut().for_each(BTreeSet::clear);
+    }
+
+    /// Whether the task must stop before it operates a device. It runs once when a person then tries it again.
+    pub fn stops_as_unprompted(&mut self, task: &Arc<str>) -> bool {
+        self.unprompted.as_mut().is_some_and(|stopped| !stopped.remove(task) && stopped.insert(task.clone()))
     }
 }

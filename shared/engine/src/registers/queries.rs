@@ -7,7 +7,7 @@ use crate::flows::interpreter::entrance;
 use crate::state::State;
 use crate::state::instance::{Frame, TaskList};
 use crate::state::register::{DeclaredRegisters, RegisterEntry};
-use spalla_shared::flow::plan::{Plan, Then};
+use spalla_shared::flow::plan::{Plan, RunWorkflow, TaskKind, Then};
 use spalla_shared::id::{InstanceId, RoleName, SiteId};
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::Register;
@@ -57,6 +57,21 @@ impl State {
     pub fn register_of_flow(&self, flow: &str) -> Option<&Arc<Register>> {
         let mut versions = self.plans.values().filter(|plan| plan.key.has_name(flow));
         versions.find_map(|plan| self.registers.get(&plan.process.as_ref()?.register))
+    }
+
+    /// The registers whose flow runs the flow `namespace/name` as a sub-flow, at any depth.
+    pub fn registers_that_run(&self, flow: &str) -> Vec<&Arc<Register>> {
+        let runs = |plan: &Plan, flow: &str| {
+            let is_it = |run: &RunWorkflow| flow.split_once('/') == Some((&*run.namespace, &*run.name));
+            plan.tasks.iter().any(|task| matches!(&task.kind, TaskKind::Run(run) if is_it(run)))
+        };
+        let mut callers = BTreeSet::new();
+        let mut open = vec![flow.to_owned()];
+        while let Some(called) = open.pop() {
+            let names = self.plans.values().filter(|plan| runs(plan, &called)).map(|plan| plan.key.full_name());
+            open.extend(names.filter(|name| callers.insert(name.clone())));
+        }
+        callers.iter().filter_map(|caller| self.register_of_flow(caller)).collect()
     }
 
     pub(crate) fn current_flow_of_register(&self, register: &str) -> Option<&Arc<Plan>> {

@@ -14,10 +14,11 @@ use crate::state::instance::{Frame, TaskList, Wait};
 use crate::state::register::{ChangedValue, EntryChange, RegisterEntry};
 use spalla_shared::diagram::stages::Stage;
 use spalla_shared::field::FieldType;
-use spalla_shared::flow::plan::{ARRIVAL, MEASURE, Plan, Task, TaskKind, Template};
+use spalla_shared::flow::plan::{ARRIVAL, MEASURE, Plan, TaskKind, Template};
 use spalla_shared::id::{Actor, InstanceId};
 use spalla_shared::resource::Register;
 use spalla_shared::value::Value;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// Why a step cannot be declared to have happened.
@@ -100,13 +101,13 @@ pub(super) fn handle(
             let wait = skippable(state, id).map_err(refuse)?;
             let token = wait.number;
             let is_arrival = wait.awaited_function() == Some(ARRIVAL);
-            let unconfirmed = commands_after_signal(&wait);
+            let is_signal = is_arrival || wait.awaited_function() == Some(MEASURE) || matches!(wait.task.kind, TaskKind::Listen(_));
             let input = wait.token.top_task().map(|frame| frame.raw_input.clone()).unwrap_or_default();
             entries::record_change(interpreter.context, id, change);
             trace::record_operator_action(interpreter.context, id, "skip", by);
             if let Some(run) = interpreter.context.state.run_mut(id) {
                 run.has_arrived |= is_arrival;
-                run.held.extend(unconfirmed);
+                run.unprompted = (is_signal || run.unprompted.is_some()).then(BTreeSet::new);
             }
             interpreter.skip_task(id, token, &input);
         }
@@ -127,21 +128,6 @@ pub(super) fn handle(
         }
     }
     Ok(Accepted::Applied)
-}
-
-/// The tasks that would operate a device as soon as the signal of a device is skipped. Whoever only tidies up must not open a gate by that.
-fn commands_after_signal(wait: &Waiting) -> Vec<Arc<str>> {
-    let waits_for_device = matches!(wait.awaited_function(), Some(ARRIVAL | MEASURE)) || matches!(wait.task.kind, TaskKind::Listen(_));
-    if !waits_for_device {
-        return Vec::new();
-    }
-    let always_waits = |task: &Task| {
-        let is_top_level = wait.plan.root.contains(&task.id);
-        let waits = matches!(task.function_call(), Some(("human.task" | "human.approval" | ARRIVAL | MEASURE, _)));
-        is_top_level && waits && task.condition.is_none()
-    };
-    let following = wait.plan.tasks.iter().skip_while(|task| task.id != wait.task.id).skip(1).take_while(|task| !always_waits(task));
-    following.filter(|task| matches!(task.function_call(), Some(("device.command", _)))).map(|task| task.name.clone()).collect()
 }
 
 fn check_correction(

@@ -51,7 +51,7 @@ async fn page(app: App, principal: Principal, ShowTrace { id, query }: ShowTrace
 }
 
 async fn stream(app: App, principal: Principal, FollowTrace { id, query }: FollowTrace) -> Result<Raw, ApiError> {
-    let SeenInstance { site, started_by, .. } = require_data(&app, &principal, &id).await?;
+    let SeenInstance { site, started_by, flow, .. } = require_data(&app, &principal, &id).await?;
     let after = query.after.as_deref().map(parse_seq).transpose()?;
     let permit = STREAMS.try_acquire().map_err(|_| {
         let message = format!("this gateway already serves {STREAMS_MAX} trace streams; use another gateway or retry later");
@@ -66,7 +66,8 @@ async fn stream(app: App, principal: Principal, FollowTrace { id, query }: Follo
             let state = group.state().read();
             state.has_instance(&id).then(|| state.building_of_instance(&id))
         });
-        Sight::of(app, principal).sees_data(current.as_ref().unwrap_or(&site).as_ref(), &started_by).then_some(())
+        let sight = Sight::of(app, principal);
+        sight.sees_data_of(&app.group.state().read(), &flow, current.as_ref().unwrap_or(&site).as_ref(), &started_by).then_some(())
     };
     let events = streams::while_allowed(app, principal, entries, is_allowed, |(), event| Some(event));
     Ok(Raw::new(Sse::new(events).keep_alive(KeepAlive::default())))

@@ -230,11 +230,11 @@ async fn operate(app: App, principal: Principal, request: OperateInstance) -> Re
         (OperatorAction::Cancel { .. }, Some(running)) => require_cancel(&app, &principal, &group, &running)?,
         _ => principal.require(&app, Verb::Flows, &group.id().site().map_or(Place::Everywhere, Place::Site))?,
     }
+    let sight = Sight::of(&app, &principal);
     let state = group.state().read();
     let register = state.open_entry(&instance).and_then(|entry| state.declared_registers().get(&entry.register)).cloned();
-    let is_own = state.instance(&instance).is_some_and(|running| running.started_by == by);
     let site = state.building_of_instance(&instance);
-    if !is_own && register.as_ref().is_some_and(|register| Sight::of(&app, &principal).is_shut_out(&state, register, site.as_ref())) {
+    if state.instance(&instance).is_some_and(|run| sight.is_shut_out(&state, &run.flow.full_name(), site.as_ref(), &run.started_by)) {
         return Err(ApiError::new(ErrorCode::Forbidden, "this is the run of an entry that you may not see; ask the owner of its register"));
     }
     drop(state);

@@ -2,13 +2,22 @@
 
 use super::{Cursor, Interpreter};
 use crate::state::instance::{Frame, NextStep, TaskList};
-use spalla_shared::flow::plan::Then;
+use spalla_shared::flow::plan::{ARRIVAL, MEASURE, Task, TaskKind, Then};
 use spalla_shared::id::InstanceId;
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 
 /// Type of the incident of a task that would act a second time.
 const REPEATED: &str = "repeated";
+
+/// What a task does to the world.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Act {
+    Nothing,
+    Writes,
+    /// A device or a door, or it starts a flow that can, out of the reach of its entry.
+    Operates,
+}
 
 impl Interpreter<'_, '_> {
     /// Restarts the current task of the token from its raw input.
@@ -60,21 +69,39 @@ impl Interpreter<'_, '_> {
     }
 
     /// Remembers that a task of an entry acts on the world. Returns the incident if a person must confirm that, after a repair.
-    pub(super) fn held_as_repetition(&mut self, cursor: &Cursor, acts: impl FnOnce(&Self) -> bool) -> Option<Problem> {
-        let (id, _) = self.context.state.entry_of_instance(&cursor.id)?;
-        let id = id.clone();
+    pub(super) fn held_after_repair(&mut self, cursor: &Cursor, act: impl FnOnce(&Self) -> Act) -> Option<Problem> {
+        let id = self.context.state.entry_of_instance(&cursor.id)?.0.clone();
         let name = cursor.top()?.name.clone();
-        if !acts(self) {
+        let act = act(self);
+        if act == Act::Nothing {
             return None;
         }
         let run = self.context.state.run_mut(&id)?;
-        let detail = match run.acted.insert(name.clone()) {
-            false => format!("the step `{name}` has run before, and is not repeated unasked: try again to repeat it, or go on without it"),
-            true => {
-                format!("the step `{name}` operates a device, and no device has asked for it: try again to run it, or go on without it")
-            }
+        let is_unprompted = act == Act::Operates && run.stops_as_unprompted(&name);
+        run.acted.insert(name.clone());
+        let detail = if run.held.remove(&name) {
+            format!("the step `{name}` has run before, and is not repeated unasked: try again to repeat it, or go on without it")
+        } else if is_unprompted {
+            format!("the step `{name}` can operate a device, and no device has asked for it: try again to run it, or go on without it")
+        } else {
+            return None;
         };
-        run.held.remove(&name).then(|| Problem::spalla(REPEATED, 409, detail))
+        Some(Problem::spalla(REPEATED, 409, detail))
+    }
+
+    /// What follows a task that has waited for a device or a person is prompted by them.
+    pub(super) fn note_prompt(&mut self, cursor: &Cursor, task: &Task) {
+        let is_answer = matches!(task.function_call(), Some(("human.task" | "human.approval" | ARRIVAL | MEASURE, _)));
+        if !is_answer && !matches!(task.kind, TaskKind::Listen(_)) {
+            return;
+        }
+        let entry = self.context.state.entry_of_instance(&cursor.id);
+        let entry = entry.filter(|(_, entry)| entry.run.as_ref().is_some_and(|run| run.unprompted.is_some()));
+        if let Some(id) = entry.map(|(id, _)| id.clone())
+            && let Some(run) = self.context.state.run_mut(&id)
+        {
+            run.unprompted = None;
+        }
     }
 
     /// Takes out a token, and ends what it waits for.

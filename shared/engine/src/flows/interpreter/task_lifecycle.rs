@@ -247,6 +247,7 @@ impl Interpreter<'_, '_> {
         {
             return cursor.fail(problem);
         }
+        self.note_prompt(&cursor, task);
         let output = match self.transform_output(&cursor, &task.output, task.export.as_ref(), raw) {
             Ok(output) => output,
             Err(problem) => return cursor.fail(problem),

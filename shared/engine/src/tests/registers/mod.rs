@@ -49,12 +49,16 @@ fn step(name: &str) -> String {
 }
 
 fn yard(tasks: &[&str]) -> Harness {
+    yard_with(&[], tasks)
+}
+
+fn yard_with(sub_flows: &[&str], tasks: &[&str]) -> Harness {
     let mut state = State::new(GroupId::of_site(&SiteId::new("hq")));
     for declared in resource::read(REGISTERS).unwrap() {
         let Resource::Register(register) = declared else { panic!("{declared:?}") };
         state.registers.insert(register.name.clone(), Arc::new(register));
     }
-    Harness::of(state, &[&flow(1, tasks)])
+    Harness::of(state, &[&[flow(1, tasks).as_str()], sub_flows].concat())
 }
 
 impl Harness {

@@ -17,6 +17,7 @@ use spalla_shared::resource::policy::PolicyAction;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use spalla_shared::{json_pointer, uri_template};
+use crate::flows::interpreter::repair::Act;
 use std::sync::Arc;
 
 /// Timeout of an HTTP request if no enclosing task has one. The specification defines none, but every wait must be bounded.
@@ -42,7 +43,7 @@ impl Interpreter<'_, '_> {
         if let Some(problem) = self.held_after_restore(&cursor, function, || self.host.repetition(self.context.state, &call, function)) {
             return self.hold_task(cursor, problem);
         }
-        if let Some(problem) = self.held_as_repetition(&cursor, |this| this.acts_outside(&call, function)) {
+        if let Some(problem) = self.held_after_repair(&cursor, |this| this.act_of(&call, function)) {
             return self.hold_task(cursor, problem);
         }
         let owner = self.new_owner(&mut cursor);
@@ -60,9 +61,13 @@ impl Interpreter<'_, '_> {
         step
     }
 
-    fn acts_outside(&self, call: &Caller, function: &str) -> bool {
-        matches!(function, "device.command" | "sheet.appendRow")
-            || self.host.repetition(self.context.state, call, function) != Repetition::Harmless
+    fn act_of(&self, call: &Caller, function: &str) -> Act {
+        match function {
+            "device.command" => Act::Operates,
+            "sheet.appendRow" => Act::Writes,
+            _ if self.host.repetition(self.context.state, call, function) == Repetition::Harmless => Act::Nothing,
+            _ => Act::Writes,
+        }
     }
 
     fn held_after_restore(&self, cursor: &Cursor, name: &str, repetition: impl FnOnce() -> Repetition) -> Option<Problem> {
@@ -110,9 +115,12 @@ impl Interpreter<'_, '_> {
         if let Some(problem) = self.held_after_restore(&cursor, &request.uri, || Repetition::of_http(&request)) {
             return self.hold_task(cursor, problem);
         }
-        if let Some(problem) =
-            self.held_as_repetition(&cursor, |_| request.opens || !matches!(&*request.method, "get" | "head" | "options"))
-        {
+        let act = match &*request.method {
+            _ if request.opens => Act::Operates,
+            "get" | "head" | "options" => Act::Nothing,
+            _ => Act::Writes,
+        };
+        if let Some(problem) = self.held_after_repair(&cursor, |_| act) {
             return self.hold_task(cursor, problem);
         }
         let now = self.context.now;

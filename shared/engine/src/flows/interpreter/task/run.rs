@@ -4,6 +4,7 @@
 use crate::Rejection;
 use crate::command::FlowSelector;
 use crate::core::relay;
+use crate::flows::interpreter::repair::Act;
 use crate::flows::interpreter::{CHILD_DEPTH_MAX, Cursor, Interpreter, NewInstance, Step};
 use crate::flows::{policy, reach, versions};
 use crate::state::instance::{NextStep, Wait};
@@ -41,10 +42,17 @@ impl Interpreter<'_, '_> {
             None => input.clone(),
         };
         let version = (&*run.version != "latest").then_some(&*run.version);
-        match relay::remote_group_of(self.context.state, &cursor.id, &run.namespace, &run.name, version, &with) {
-            Ok(None) => {}
-            Ok(Some(group)) => return self.run_in_group(cursor, run, group, with, depth, input),
+        let remote = match relay::remote_group_of(self.context.state, &cursor.id, &run.namespace, &run.name, version, &with) {
+            Ok(remote) => remote,
             Err(problem) => return cursor.fail(problem),
+        };
+        // The tasks of a sub-flow that the entry waits for in this group are held one by one.
+        let act = if run.await_ && remote.is_none() { Act::Nothing } else { Act::Operates };
+        if let Some(problem) = self.held_after_repair(&cursor, |_| act) {
+            return self.hold_task(cursor, problem);
+        }
+        if let Some(group) = remote {
+            return self.run_in_group(cursor, run, group, with, depth, input);
         }
         let flow = match versions::select(self.context.state, &run.namespace, &run.name, version) {
             Ok(flow) => flow,
