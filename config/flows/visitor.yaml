@@ -5,10 +5,10 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: visitor
-  version: '2.0.0'
+  version: '2.1.0'
   title: Visitor
   summary: Receives a visitor, from the invitation or the front door to the exit.
-  tags: { form: visit }
+  tags: { form: visit, kinds: true }
   metadata:
     spalla/scope: site
     spalla/business-key: ${ .visit.id }
@@ -174,7 +174,7 @@ use:
   functions:
     checkWatchList:
       do:
-        - noteRevision: { call: visit.wait, export: { as: '$context + { compared: .revision, name: .visitor.name, host }' } }
+        - noteRevision: { call: visit.wait, export: { as: '$context + { compared: .revision, name: .visitor.name, host: (.team // "user:" + .host) }' } }
         - compare:
             try:
               - screen: { call: visit.screen }
@@ -234,7 +234,9 @@ use:
             call: visit.pass
             with:
               entrance: ${ if .admitted then $settings.entrances else [] end }
-              room: ${ if .admitted and .room != null then [ if .room | IN($settings.rooms[]?) then .room else "room/" + .room end ] else [] end }
+              room: >-
+                ${ if .admitted then [ (.room // empty | if IN($settings.rooms[]?) then . else "room/" + . end), .visitKind.opens[]? ]
+                  else [] end }
               carPark: ${ if .parks and (.admitted or $settings.barrier_before_check_in) then $settings.car_park else [] end }
               earlyMinutes: ${ $settings.early_minutes // 0 }
               shortCode: ${ $settings.short_codes == true }
@@ -246,7 +248,7 @@ use:
         branches:
           - host:
               call: human.approval
-              with: { to: '${ "user:" + $context.host }', question: '${ .question }', choices: '${ .choices }' }
+              with: { to: '${ $context.host }', question: '${ .question }', choices: '${ .choices }' }
           - reception:
               call: human.approval
               with: { to: '${ "role:" + $settings.reception }', question: '${ .question }', choices: '${ .receptionChoices // .choices }' }
@@ -261,14 +263,14 @@ use:
                       - waits: { then: remindHost }
                 - remindHost:
                     try:
-                      - send: { call: visit.notify, with: { about: question, to: '${ "user:" + $context.host }' } }
+                      - send: { call: visit.notify, with: { about: question, to: '${ $context.host }' } }
                     catch: { do: [ notSent: { set: { delivered: false } } ] }
                     then: awaitReminder
           - messages:
               do:
                 - tellHost:
                     try:
-                      - send: { call: visit.notify, with: { about: question, to: '${ "user:" + $context.host }' } }
+                      - send: { call: visit.notify, with: { about: question, to: '${ $context.host }' } }
                     catch: { do: [ notSent: { set: { delivered: false } } ] }
                 - giveTime:
                     if: .delivered == true
@@ -282,7 +284,7 @@ do:
   - open:
       call: visit.open
       with: { visit: '${ .visit }', site: '${ $site }', closingTime: '${ $settings.closing_time }' }
-      export: { as: '{ name: .visitor.name, host, reference }' }
+      export: { as: '{ name: .visitor.name, host: (.team // "user:" + .host), reference }' }
 
   - journey:
       fork:
@@ -338,9 +340,9 @@ do:
                         with: { type: spalla.visit.arrived, subject: '${ .reference }', data: '${ { visit: .reference, site } }' }
                     output: { as: $input }
                 - agreement:
-                    if: ($settings.agreement_text // "") | test("\\S")
+                    if: (.visitKind.agreement // $settings.agreement_text // "") | test("\\S")
                     call: visit.wait
-                    with: { for: [ agreement ], text: '${ $settings.agreement_text }' }
+                    with: { for: [ agreement ], text: '${ .visitKind.agreement // $settings.agreement_text }' }
                 - identify:
                     metadata: { spalla/milestone: { title: Identity check, optional: true } }
                     if: >-
@@ -376,8 +378,8 @@ do:
                     switch:
                       - over: { when: .ended, then: exit }
                       - admitted: { when: .admitted, then: changedSinceRestart }
-                      - never: { when: $settings.approval == "never", then: admitAtOnce }
-                      - invited: { when: '$settings.approval == "walk-ins" and .kind == "invited" and .proof != "name" and .onTime', then: admitAtOnce }
+                      - never: { when: (.visitKind.approval // $settings.approval) == "never", then: admitAtOnce }
+                      - invited: { when: '(.visitKind.approval // $settings.approval) == "walk-ins" and .kind == "invited" and .proof != "name" and .onTime', then: admitAtOnce }
                       - ask: { then: noteHost }
                 - admitAtOnce:
                     call: visit.record
@@ -391,7 +393,7 @@ do:
                     switch:
                       - ask: { when: .needsApproval == true, then: noteHost }
                       - covered: { then: changedMeanwhile }
-                - noteHost: { call: visit.wait, export: { as: '$context + { name: .visitor.name, host }' } }
+                - noteHost: { call: visit.wait, export: { as: '$context + { name: .visitor.name, host: (.team // "user:" + .host) }' } }
                 # With `coming`, the visitor is admitted too, and waits to be fetched.
                 - approval:
                     call: askHost
@@ -437,7 +439,7 @@ do:
                         - announceToHost:
                             if: $context.unasked == true
                             try:
-                              - send: { call: visit.notify, with: { about: arrival, to: '${ "user:" + $context.host }' } }
+                              - send: { call: visit.notify, with: { about: arrival, to: '${ $context.host }' } }
                             catch: { do: [ notSent: { set: { delivered: false } } ] }
                         - followChanges:
                             do:

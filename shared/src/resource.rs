@@ -33,6 +33,7 @@ mod rota;
 mod schedule;
 mod settings;
 mod site;
+mod visit_kind;
 mod webhook;
 
 use crate::connector::{Connection, Connector};
@@ -76,6 +77,7 @@ pub use rota::{Rota, RotaException, Rotation, Shift};
 pub use schedule::{Day, MINUTES_PER_DAY, Period, Schedule, TimeOfDay};
 pub use settings::FlowSettings;
 pub use site::{Floor, Site};
+pub use visit_kind::KindOfVisit;
 
 /// A kind of resource as files contain it.
 pub trait Declaration {
@@ -211,6 +213,7 @@ kinds! {
     "register" => Register(Register),
     "rota" => Rota(Rota),
     "monitor" => Monitor(Monitor),
+    "visit-kind" => VisitKind(KindOfVisit),
 }
 
 /// A checked flow document as canonical JSON.

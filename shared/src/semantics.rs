@@ -328,6 +328,7 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("site", "holiday_calendar", 3),
     ("site", "picture", 2),
     ("site", "places", 2),
+    ("visit-kind", "*", 4),
     ("webhook", "algorithm=sha1", 3),
     ("webhook", "feed", 2),
     ("webhook", "query", 3),

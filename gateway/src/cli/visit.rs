@@ -172,6 +172,12 @@ pub struct Invitation {
     /// The visitor is here, and is checked in at once.
     #[arg(long)]
     here: bool,
+    /// A declared kind of visit.
+    #[arg(long)]
+    kind: Option<String>,
+    /// The value of a field of that kind, such as bed=12. Can be repeated.
+    #[arg(long = "value", value_name = "FIELD=VALUE", value_parser = field_and_value)]
+    values: Vec<(String, String)>,
 }
 
 impl Filter {
@@ -208,10 +214,12 @@ pub async fn run(client: &Client, command: VisitCommand, as_json: bool) -> Resul
             }
             return Ok(ExitCode::SUCCESS);
         }
-        VisitCommand::Invite(Invitation { name, host, site, email, phone, company, terms, car, here }) => {
+        VisitCommand::Invite(Invitation { name, host, site, email, phone, company, terms, car, here, kind, values }) => {
             let Terms { from, until, room } = terms;
             let (visitor, car) = (NewVisitor { name, company, email, phone }, car.then(NewCar::default));
-            let body = NewVisit { site, visitor, host, from, until, room, car, check_in: here, ..NewVisit::default() };
+            let values = (!values.is_empty()).then(|| values.into_iter().collect());
+            let body =
+                NewVisit { site, visitor, host, from, until, room, car, check_in: here, visit_kind: kind, values, ..NewVisit::default() };
             client.call(CreateVisit { body }).await?
         }
         VisitCommand::Change { id, terms: Terms { from, until, room } } => {
@@ -280,4 +288,8 @@ fn host(visit: &VisitRow) -> String {
 
 fn state(visit: &VisitRow) -> String {
     if visit.overstayed { "overstayed".into() } else { cell(&visit.state) }
+}
+
+fn field_and_value(text: &str) -> Result<(String, String), &'static str> {
+    text.split_once('=').map(|(field, value)| (field.into(), value.into())).ok_or("write it as FIELD=VALUE")
 }

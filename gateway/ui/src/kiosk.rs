@@ -13,6 +13,7 @@ use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use spalla_api::access::visits::buildings::OfferedKind;
 use spalla_api::access::visits::guests::{GuestResponse, NewVisitorSignature, ShowGuestVisit, SignAsGuest};
 use spalla_api::access::visits::kiosk::{
     AddVisitorPhoto, CheckInAtKiosk, CheckOutAtKiosk, CodeCheckIn, KioskArrival, KioskDeparture, KioskRegistration, NewVisitorPhoto,
@@ -52,10 +53,13 @@ struct KioskForm {
 struct KioskQuery {
     #[serde(default)]
     step: String,
+    #[serde(default)]
+    visit_kind: String,
 }
 
-async fn show(client: Client, Query(KioskQuery { step }): Query<KioskQuery>) -> Result<Response, PageError> {
-    Ok((visit_cookie(""), form_page(&client, &KioskForm { step, ..KioskForm::default() }, None).await?).into_response())
+async fn show(client: Client, Query(KioskQuery { step, visit_kind }): Query<KioskQuery>) -> Result<Response, PageError> {
+    let form = KioskForm { step, visit: VisitForm { visit_kind, ..VisitForm::default() }, ..KioskForm::default() };
+    Ok((visit_cookie(""), form_page(&client, &form, None).await?).into_response())
 }
 
 fn visit_cookie(token: &str) -> SetCookie {
@@ -69,7 +73,18 @@ fn visit_token(headers: &HeaderMap) -> Option<String> {
 async fn form_page(client: &Client, form: &KioskForm, refused: Option<VisitRefusal>) -> Result<Response, PageError> {
     let mut values = VisitRefusal::values(refused);
     values["form"] = json!(form);
+    let kinds = kinds(client, form).await;
+    let kind = form.visit.kind(&kinds);
+    (values["kind"], values["controls"]) = (json!(kind), json!(form.visit.controls(kind)));
     page(client, "pages/kiosk.html", values).await
+}
+
+/// Those that the tablet offers, if the form names one.
+async fn kinds(client: &Client, form: &KioskForm) -> Vec<OfferedKind> {
+    if form.visit.visit_kind.is_empty() {
+        return Vec::new();
+    }
+    client.call(ShowKiosk {}).await.map(|kiosk| kiosk.data.kinds).unwrap_or_default()
 }
 
 /// If the building takes no visits, the page says so in a visitor's words.
@@ -100,7 +115,11 @@ async fn submit(mut client: Client, Form(mut form): Form<KioskForm>) -> Result<R
             left.map(|left| Redirect::to(if left.data.can_return { "/kiosk?step=away" } else { "/kiosk?step=gone" }).into_response())
         }
         step => {
+            let visit_kind = super::forms::given(&form.visit.visit_kind);
             let body = KioskRegistration {
+                values: form.visit.values(form.visit.kind(&kinds(&client, &form).await)),
+                language: visit_kind.as_ref().map(|_| client.language.clone()),
+                visit_kind,
                 visitor: form.visit.visitor(),
                 host: form.visit.host.clone(),
                 host_key: Some(form.host_key.clone()).filter(|key| !key.is_empty()),

@@ -88,6 +88,7 @@ mod translations;
 mod upload;
 mod visit_desk;
 mod visit_form;
+mod visit_group;
 mod visit_import;
 mod visit_journey;
 mod visit_mail;
@@ -182,6 +183,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(site_editor::routes())
         .merge(tokens::routes())
         .merge(visit_form::routes())
+        .merge(visit_group::routes())
         .merge(visit_import::routes())
         .merge(visits::routes())
         .merge(blocks::routes())

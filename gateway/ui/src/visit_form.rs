@@ -2,7 +2,7 @@
 
 use super::client::Client;
 use super::error::ApiRefusal;
-use super::forms::given;
+use super::forms::{self, Control, Typed, given};
 use super::person_suggestions::Suggestions;
 use super::{PageError, Ui, segment, times, translations};
 use axum::Router;
@@ -15,7 +15,7 @@ use spalla_api::access::visits::booking::{
     ChangeVisit, CorrectVisit, CreateVisit, NewCar, NewVisit, NewVisitor, RefusedField, VisitChange, VisitCorrection, VisitInterval,
     VisitRepeat,
 };
-use spalla_api::access::visits::buildings::{ListVisitBuildings, VisitBuilding};
+use spalla_api::access::visits::buildings::{ListVisitBuildings, OfferedKind, VisitBuilding};
 use spalla_api::access::visits::import::UNCONFIRMED_DAYS_MAX;
 use spalla_api::access::visits::list::ShowVisit;
 use spalla_api::access::visits::rows::{VisitChanged, VisitRow};
@@ -69,6 +69,11 @@ pub(super) struct VisitForm {
     pub again: String,
     /// Makes a double click enter one visit.
     pub key: String,
+    /// The name of a declared kind of visit.
+    pub visit_kind: String,
+    /// The fields of that kind.
+    #[serde(flatten, skip_serializing)]
+    pub typed: Typed,
 }
 
 /// A refused field.
@@ -89,6 +94,10 @@ impl VisitRefusal {
     /// The error is for what the person cannot correct in the form.
     pub fn of(refusal: ApiRefusal) -> Result<Self, PageError> {
         match RefusedField::deserialize(&refusal.details) {
+            // That of a field of the kind.
+            Ok(RefusedField { field, reason }) if refusal.details["fields"].is_array() => {
+                Ok(Self { field: format!("field.{field}"), reason: format!("field-{reason}") })
+            }
             Ok(RefusedField { field, reason }) if reason == RefusedField::FLOW_INPUT => Ok(Self { field, reason: refusal.message }),
             Ok(RefusedField { field, reason }) => Ok(Self::new(&field, &reason)),
             Err(_) if refusal.status == 401 => Err(refusal.into()),
@@ -108,6 +117,33 @@ impl VisitRefusal {
 impl VisitForm {
     pub fn visitor(&self) -> NewVisitor {
         NewVisitor { name: self.name.clone(), company: given(&self.company), email: given(&self.email), phone: given(&self.phone) }
+    }
+
+    pub fn kind<'k>(&self, kinds: &'k [OfferedKind]) -> Option<&'k OfferedKind> {
+        kinds.iter().find(|kind| kind.name == self.visit_kind)
+    }
+
+    pub fn controls(&self, kind: Option<&OfferedKind>) -> Vec<Control> {
+        kind.map(|kind| forms::controls(&kind.fields, &self.typed)).unwrap_or_default()
+    }
+
+    /// The texts for the API.
+    pub fn values(&self, kind: Option<&OfferedKind>) -> Option<Value> {
+        kind.map(|kind| forms::typed_values(&kind.fields, &self.typed))
+    }
+
+    /// With the kind of a visit, and its values.
+    fn with_kind_of(self, visit: &VisitRow, buildings: &[VisitBuilding]) -> Self {
+        let Some(own) = visit.journey.as_ref().and_then(|journey| journey.visit_kind.as_ref()) else { return self };
+        let form = Self { visit_kind: own.name.clone(), ..self };
+        let values: Value = own.values.iter().map(|value| (value.name.clone(), value.value.clone())).collect();
+        let typed = form.kind_in(buildings).map(|kind| forms::stored(&kind.fields, &values, &visit.time_zone)).unwrap_or_default();
+        Self { typed, ..form }
+    }
+
+    /// A kind is the same in each building that has it.
+    fn kind_in<'b>(&self, buildings: &'b [VisitBuilding]) -> Option<&'b OfferedKind> {
+        buildings.iter().flat_map(|building| &building.flows).find_map(|flow| self.kind(&flow.kinds))
     }
 
     fn car(&self) -> Option<NewCar> {
@@ -146,8 +182,8 @@ impl VisitForm {
     /// The visitor and the host of a visit.
     fn of_visitor(visit: &VisitRow) -> Self {
         let text = |text: &Option<String>| text.clone().unwrap_or_default();
-        let host =
-            visit.host.as_ref().map(|host| host.name.as_ref().map_or_else(|| host.id.clone(), |name| format!("{name} ({})", host.id)));
+        let person = visit.host.as_ref().filter(|host| !host.id.starts_with(spalla_shared::recipient::DUTY));
+        let host = person.map(|host| host.name.as_ref().map_or_else(|| host.id.clone(), |name| format!("{name} ({})", host.id)));
         Self {
             site: text(&visit.site),
             name: visit.visitor.name.clone(),
@@ -185,8 +221,11 @@ pub(super) fn chosen<'b>(buildings: &'b [VisitBuilding], site: &str) -> Option<&
 
 async fn show_new(client: Client, Query(query): Query<VisitForm>) -> Result<Response, PageError> {
     let form = match given(&query.again) {
-        Some(id) => VisitForm::of_visitor(&client.call(ShowVisit { id }).await?.data),
-        None => VisitForm { site: query.site, name: query.name, ..VisitForm::default() },
+        Some(id) => {
+            let visit = client.call(ShowVisit { id }).await?.data;
+            VisitForm::of_visitor(&visit).with_kind_of(&visit, &buildings(&client).await?)
+        }
+        None => VisitForm { site: query.site, name: query.name, visit_kind: query.visit_kind, ..VisitForm::default() },
     };
     new_page(&client, VisitForm { flow: query.flow, here: query.here, ..form }, None).await
 }
@@ -208,6 +247,8 @@ async fn new_page(client: &Client, mut form: VisitForm, refused: Option<VisitRef
         values["hosts"] = json!(Suggestions::read(client, hosts).await?);
     }
     (values["form"], values["buildings"], values["chosen"], values["flow"]) = (json!(form), json!(all), json!(building), json!(flow));
+    let kind = flow.and_then(|flow| form.kind(&flow.kinds));
+    (values["kind"], values["controls"]) = (json!(kind), json!(form.controls(kind)));
     client.page("pages/visit_new.html", values).await
 }
 
@@ -243,7 +284,11 @@ pub(super) async fn enter(client: &Client, form: &VisitForm) -> Result<Result<Vi
         Ok(repeat) => repeat,
         Err(refused) => return Ok(Err(refused)),
     };
+    let offered = if form.visit_kind.is_empty() { Vec::new() } else { buildings(client).await? };
     let body = NewVisit {
+        visit_kind: given(&form.visit_kind),
+        values: form.values(form.kind_in(&offered)),
+        language: given(&form.visit_kind).map(|_| client.language.clone()),
         site: given(&form.site),
         flow: given(&form.flow),
         visitor: form.visitor(),
@@ -275,8 +320,9 @@ async fn change_page(client: &Client, id: &str, form: Option<VisitForm>, refused
     // Without its own flow, the visit keeps its room: those of another flow or building are not for it.
     let building = all.iter().find(|one| Some(&one.building.name) == visit.site.as_ref());
     let flow = building.zip(visit.journey.as_ref()).and_then(|(one, journey)| one.flows.iter().find(|flow| flow.name == journey.flow));
-    let form = form.unwrap_or_else(|| VisitForm::of(&visit));
+    let form = form.unwrap_or_else(|| VisitForm::of(&visit).with_kind_of(&visit, &all));
     let mut values = VisitRefusal::values(refused);
+    values["controls"] = json!(form.controls(form.kind_in(&all)));
     (values["form"], values["visit"], values["flow"]) = (json!(form), json!(visit), json!(flow));
     client.page("pages/visit_change.html", values).await
 }
@@ -285,7 +331,10 @@ async fn change(client: Client, Path(id): Path<String>, Form(form): Form<VisitFo
     if let Some(refused) = form.unconfirmed_length() {
         return change_page(&client, &id, Some(form), Some(refused)).await;
     }
+    let offered = if form.visit_kind.is_empty() { Vec::new() } else { buildings(&client).await? };
     let body = VisitChange {
+        values: form.values(form.kind_in(&offered)),
+        language: given(&form.visit_kind).map(|_| client.language.clone()),
         revision: form.revision.parse().ok(),
         from: Some(form.from.clone()),
         until: Some(form.until.clone()),

@@ -154,6 +154,7 @@ impl Texts for Terms {
     fn edit_texts(&mut self, edit: Edit) {
         self.room.edit_texts(edit);
         self.plate.edit_texts(edit);
+        self.values.edit_texts(edit);
     }
 }
 

@@ -15,7 +15,7 @@ pub const ENTRIES_KEPT_DAYS_DEFAULT: u32 = 730;
 /// In the input of a flow, it selects the building.
 const RESERVED_NAME: &str = "site";
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Register {
     pub name: Arc<str>,

@@ -77,6 +77,7 @@ pub const FILTERED: &[(&str, &str)] = &[
     ("ListVisitBuildings", "/visits/buildings"),
     ("ExportVisits", "/visits/export"),
     ("ListVisits", "/visits"),
+    ("ShowVisitFigures", "/visits/figures"),
     ("ListDevices", "/devices?states=true"),
     ("ListDevices", "/devices?group=site:plant"),
     ("ListDeviceProposals", "/devices/proposals"),

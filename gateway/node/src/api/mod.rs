@@ -25,6 +25,7 @@ pub mod resources;
 mod sight;
 mod streams;
 pub mod systems;
+mod table_file;
 mod trusted_hosts;
 
 pub use crate::api::devices::cameras::Cameras;

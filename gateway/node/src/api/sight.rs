@@ -185,7 +185,8 @@ impl Sight {
     /// Whether the caller sees it without being asked.
     pub fn views_work_item(&self, state: &State, item: &WorkItem, site: Option<&SiteId>) -> bool {
         let instance = item.owner.instance().and_then(|id| state.instance(id));
-        self.views(site) && !instance.is_some_and(|instance| self.is_shut_out(state, &instance.flow.full_name(), site, &instance.started_by))
+        self.views(site)
+            && !instance.is_some_and(|instance| self.is_shut_out(state, &instance.flow.full_name(), site, &instance.started_by))
     }
 
     /// `state`: that of the group that has it.

@@ -17,6 +17,7 @@ use serde_json::json;
 use spalla_api::access::visits::guests::{GuestView, SystemCode};
 use spalla_api::letters::{Draft, Mail, PICTURE, system_picture};
 use spalla_consensus::GroupRef;
+use spalla_engine::core::duty;
 use spalla_engine::state::journey::StepKind;
 use spalla_engine::state::visit::Visit;
 use spalla_engine::state::work_item::WorkItemKind;
@@ -266,14 +267,14 @@ impl<'a> Message<'a> {
         {
             let mesh = self.context.mesh().state().read();
             let texts_hosts = Reception::of_visit(&mesh, self.visit).is_some_and(|reception| reception.texts_hosts());
-            for person in mesh.recipients_of(to, self.visit.site.as_ref()) {
+            for person in duty::reached(&mesh, to, self.visit.site.as_ref(), self.context.group.time_of_day().now) {
                 let link = question.as_ref().and_then(|question| links::path(self.context, &mesh, question, &person.id));
                 linked.extend(link.as_ref().map(|_| person.id.clone()));
                 let path = link.or_else(|| question.as_ref().map(links::page)).unwrap_or_else(|| format!("/visits/{}", self.id));
                 recipients.push(Recipient {
                     address: mail::address_of(&mesh, &person.id),
                     contact: person.contact.clone(),
-                    is_always_texted: texts_hosts && to.starts_with("user:"),
+                    is_always_texted: texts_hosts && !to.starts_with("role:"),
                     name: format!("user:{}", person.id),
                     link: Some(format!("{}{path}", self.base_url)),
                     question: title.clone(),

@@ -14,6 +14,7 @@ use spalla_engine::State;
 use spalla_engine::core::local_time;
 use spalla_engine::state::journey::{Journey, Step, StepKind, VisitKind};
 use spalla_engine::state::visit::{Visit, VisitState};
+use spalla_engine::visits::conditions;
 use spalla_engine::visits::hours::Hours;
 use spalla_shared::id::{CredentialId, DeviceId, SiteId};
 use spalla_shared::time::Timestamp;
@@ -45,9 +46,10 @@ pub fn guest_view(mesh: &State, visit: &Visit, organisation: &str, now: Timestam
         None if needs_id => "id",
         _ => "answer",
     };
-    let asks = |step: &Step, kind: &str| step.message().is_some_and(|(about, to)| about == "question" && to.starts_with(kind));
-    let last_question_to = |kind: &str| journey.steps.iter().rfind(|step| asks(step, kind));
-    let to_host = last_question_to("user:");
+    let asks =
+        |step: &Step, of_host: bool| step.message().is_some_and(|(about, to)| about == "question" && to.starts_with("role:") != of_host);
+    let last_question = |of_host: bool| journey.steps.iter().rfind(|step| asks(step, of_host));
+    let to_host = last_question(true);
     let answer = journey.steps.iter().find(|step| {
         matches!(step.kind, StepKind::Answered | StepKind::Unanswered) || step.kind == StepKind::Admitted && step.subject.is_some()
     });
@@ -77,8 +79,8 @@ pub fn guest_view(mesh: &State, visit: &Visit, organisation: &str, now: Timestam
         others_asked: journey
             .steps
             .iter()
-            .find(|step| asks(step, "user:"))
-            .zip(last_question_to("role:"))
+            .find(|step| asks(step, true))
+            .zip(last_question(false))
             .is_some_and(|(host, others)| host.at <= others.at && others.kind.is_sent()),
         answer: answer.map(|step| step.subject.as_deref().unwrap_or(step.kind.as_str()).to_owned()),
         emergency: None,
@@ -93,7 +95,11 @@ pub fn pass_view(mesh: &State, visit: &Visit, now: Timestamp) -> Option<PassView
     visit.credential.as_ref().filter(|_| !visit.state.has_ended())?;
     let journey = visit.journey.as_deref();
     let pass = journey.and_then(|journey| journey.pass.clone()).unwrap_or_default();
-    let start = Hours::of(mesh, visit).period(now).map(|(start, _)| Timestamp(start.millis().saturating_sub_unsigned(pass.early_ms)));
+    let start = match journey.is_some_and(|journey| journey.is_admitted) {
+        true => conditions::next_opening(mesh, visit, now),
+        // Visiting hours do not hold at the car park.
+        false => Hours::of(mesh, visit).period(now).map(|(start, _)| Timestamp(start.millis().saturating_sub_unsigned(pass.early_ms))),
+    };
     let is_any_connected = pass.entrances.iter().any(|door| mesh.device_state(door).is_some_and(|known| known.attached.is_some()));
     let titles = |is_wanted: fn(Entry) -> bool| -> Vec<String> {
         pass.doors().filter(|door| is_wanted(passes::entry(mesh, door))).map(|door| mesh.place_title(door.as_str())).collect()

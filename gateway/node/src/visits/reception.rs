@@ -9,6 +9,7 @@ use spalla_engine::state::visit::Visit;
 use spalla_engine::visits::register::agreement_hash;
 use spalla_shared::flow::plan::{Call, Plan, TaskKind};
 use spalla_shared::id::{DeviceId, SiteId};
+use spalla_shared::resource::KindOfVisit;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -32,11 +33,27 @@ impl Reception {
         all
     }
 
-    /// That of a visit with a journey.
+    /// That of a visit with a journey. The agreement of its kind replaces that of the building.
     pub fn of_visit(mesh: &State, visit: &Visit) -> Option<Self> {
         let (namespace, name) = visit.journey.as_ref()?.flow.split_once('/')?;
         let (_, plan) = mesh.plans_named(namespace, name).max_by_key(|(key, _)| mesh.is_current_version(key))?;
-        Some(Self::new(mesh, plan, visit.site.as_ref()?))
+        let mut reception = Self::new(mesh, plan, visit.site.as_ref()?);
+        if let Some(kind) = mesh.kind_of_visit(visit).filter(|kind| kind.agreement_text.is_some())
+            && let Value::Object(settings) = &mut reception.settings
+        {
+            let title = kind.agreement_title.as_deref().unwrap_or(kind.label());
+            let (text, version) = (kind.agreement_text.as_deref().unwrap_or_default(), kind.agreement_version.as_deref().unwrap_or("1"));
+            for (name, own) in [("agreement_title", title), ("agreement_text", text), ("agreement_version", version)] {
+                Arc::make_mut(settings).insert(name.into(), Value::from(own));
+            }
+        }
+        Some(reception)
+    }
+
+    /// The kinds of visit of this building. None unless the flow has the tag `kinds`: any other would ignore their teams and agreements.
+    pub fn kinds<'a>(&self, mesh: &'a State) -> Vec<&'a KindOfVisit> {
+        let reads_them = mesh.flow(&self.plan.key).and_then(|flow| flow.tag("kinds")).is_some_and(Value::is_truthy);
+        mesh.all_visit_kinds().filter(|kind| reads_them && kind.is_offered_at(&self.site)).collect()
     }
 
     fn new(mesh: &State, plan: &Arc<Plan>, site: &SiteId) -> Self {

@@ -7,7 +7,9 @@ use spalla_engine::doors::blocks;
 use spalla_engine::state::ended_visits::{EndedVisits, Stub};
 use spalla_engine::state::journey::StepKind;
 use spalla_engine::state::visit::Visit;
+use spalla_engine::visits::conditions::{self, Obstacle};
 use spalla_shared::id::{CredentialId, GroupId, InstanceId, SiteId};
+use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub struct Register {
@@ -133,9 +135,24 @@ impl Register {
 
     /// Whether a block keeps the visitor of a journey out.
     pub fn is_blocked(&self, visit: &Visit) -> bool {
-        let Some(journey) = visit.journey.as_deref() else { return false };
-        let mut groups = self.sites.iter().chain([&self.mesh]);
-        groups.any(|group| blocks::find(&group.state().read(), Some(&journey.visitor_id), visit.credential.as_deref()).is_some())
+        let has_block =
+            |state: &State| conditions::block(state, visit).or_else(|| blocks::find(state, None, visit.credential.as_deref())).is_some();
+        visit.journey.is_some() && self.sites.iter().chain([&self.mesh]).any(|group| has_block(&group.state().read()))
+    }
+
+    /// What the kind of a visit has against its visitor, and the paper that is missing. Only the building knows.
+    pub fn obstacle(&self, visit: &Visit, now: Timestamp) -> Option<(Obstacle, Option<String>)> {
+        visit.journey.as_ref()?.visit_kind.as_ref().filter(|_| !visit.state.has_ended())?;
+        let state = self.building(visit.site.as_ref())?.state().read();
+        let at = now.max(visit.start());
+        let obstacle = conditions::obstacle(&state, visit, at)?;
+        let counts = match obstacle {
+            Obstacle::Papers => true,
+            // The check-in of a visitor who is late moves the end.
+            Obstacle::Closed => !visit.state.is_present() && visit.until > Some(now),
+            Obstacle::Full => !visit.state.is_present() && at == now,
+        };
+        counts.then(|| (obstacle, conditions::missing_paper(&state, visit, at)))
     }
 
     /// Whether the flow of the visit waits for a step of this kind, and so will act on it.

@@ -3,11 +3,10 @@
 use super::watch_list::matching_entries;
 use spalla_consensus::GroupRef;
 use spalla_engine::State;
-use spalla_engine::doors::blocks;
 use spalla_engine::state::block::{Block, BlockTarget};
 use spalla_engine::state::journey::Journey;
 use spalla_engine::state::visit::{Visit, Visitor};
-use spalla_engine::visits::namesakes;
+use spalla_engine::visits::{conditions, namesakes};
 use spalla_shared::id::PersonId;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,7 +19,7 @@ pub fn open_entries(mesh: &GroupRef, group: &GroupRef, visit: &Visit) -> Vec<Arc
     let mut entries = matching_entries(&mesh.state().read(), &visit.visitor);
     let Some(journey) = visit.journey.as_deref() else { return entries };
     let groups = [mesh, group];
-    let is_blocked = groups.iter().any(|group| blocks::find(&group.state().read(), Some(&journey.visitor_id), None).is_some());
+    let is_blocked = groups.iter().any(|group| conditions::block(&group.state().read(), visit).is_some());
     if !is_blocked {
         let blocks = groups.iter().flat_map(|group| resembling_blocks(&group.state().read(), &visit.visitor, journey));
         entries.extend(blocks.collect::<BTreeSet<_>>());

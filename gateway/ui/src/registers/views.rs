@@ -9,7 +9,8 @@ use axum::extract::{Path, Query};
 use axum::response::Response;
 use axum::routing::get;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
+use serde_json::{Value, json};
+use spalla_api::access::visits::list::{ListVisits, ShowVisitFigures, VisitQuery};
 use spalla_api::registers::entries::{BoardQuery, EntryQuery, ListEntries, ShowBoard};
 use spalla_api::registers::figures::{EntryFigureQuery, ShowEntryFigures};
 use spalla_api::registers::list::{ListRegisters, RegisterRow, ShowRegister};
@@ -54,7 +55,21 @@ async fn overview(client: Client) -> Result<Response, PageError> {
         let figures = client.call(ShowEntryFigures { name: process.name.clone(), query: EntryFigureQuery::default() }).await?.data;
         medians_ms.extend(figures.whole.median_ms.map(|median| (process.name.clone(), median)));
     }
-    client.page("pages/registers.html", json!({ "registers": registers, "medians": medians_ms })).await
+    let visits = visits(&client).await;
+    client.page("pages/registers.html", json!({ "registers": registers, "medians": medians_ms, "visits": visits })).await
+}
+
+/// The visit as one process among the others, for whoever sees the visits of a building. Its usual time is that of the last week, whose
+/// visits are in memory.
+async fn visits(client: &Client) -> Option<Value> {
+    let periods = crate::reports::periods(&client.zone(None).await.ok()?);
+    let from = periods.iter().find(|period| period["days"] == 7)?["from"].as_str().map(str::to_owned);
+    let figures =
+        client.call_optional(ShowVisitFigures { query: EntryFigureQuery { from, ..EntryFigureQuery::default() } }).await.ok()?.data;
+    let query = VisitQuery { day: Some("today".into()), limit: Some(1), ..VisitQuery::default() };
+    let totals = client.call_optional(ListVisits { query }).await.ok()?.totals?;
+    let count = |state: &str| totals.get(state).copied().unwrap_or_default();
+    Some(json!({ "open": count("waiting") + count("inside"), "late": count("overstayed"), "median_ms": figures.whole.median_ms }))
 }
 
 async fn board(client: Client, Path(name): Path<String>, Query(filter): Query<Filter>) -> Result<Response, PageError> {

@@ -34,6 +34,8 @@ pub struct Field {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Control {
     Text,
+    /// A text with several lines.
+    Paragraph,
     Number,
     /// `HH:MM`
     Time,
@@ -153,6 +155,7 @@ impl Field {
         };
         match self.control {
             Control::Text => forms::Control { control: Widget::Input, ..single(FieldType::Text) },
+            Control::Paragraph => other(Widget::Paragraph, text(value)),
             Control::Number => with(single(FieldType::Number), "inputmode", "decimal"),
             Control::Time => with(single(FieldType::Text), "type", "time"),
             Control::Date => single(FieldType::Day),
@@ -214,6 +217,7 @@ impl Field {
             Control::Table => list(self.rows(typed)),
             _ if first.is_empty() => None,
             Control::Lines => list(first.lines().map(str::trim).filter(|line| !line.is_empty()).map(Value::from).collect()),
+            Control::Paragraph => Some(json!(first.replace("\r\n", "\n"))),
             Control::Number => Some(read(FieldType::Number)),
             Control::Date => Some(read(FieldType::Day)),
             // An input cannot hold the line breaks of an expression.

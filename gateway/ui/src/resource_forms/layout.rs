@@ -53,6 +53,7 @@ impl Layout {
                 monitor::sections(title(), &series, role_choices(client, "").await?)
             }
             Subject::Registers => register::sections(title(), &role_choices(client, "").await?, stages(client, form).await),
+            Subject::VisitKinds => super::visit_kind::sections(client, title()).await?,
             Subject::Roles => {
                 let allows = Field::at("/allows", Checks).choices("permission-", Verb::ALL.map(|verb| Choice::of(verb.as_str())));
                 vec![("main", vec![title(), allows, Field::at("/sites", Checks).choices("", sites(client).await?)])]
@@ -303,7 +304,7 @@ async fn roles_of_groups(client: &Client) -> Result<Field, ApiRefusal> {
     Ok(Field::table("/roles", vec![Field::at("/group", Text), Field::at("/role", Select).choices("role", choices.map(Choice::of))]))
 }
 
-async fn sites(client: &Client) -> Result<Vec<Choice>, ApiRefusal> {
+pub async fn sites(client: &Client) -> Result<Vec<Choice>, ApiRefusal> {
     let sites = client.me().await?.sites.into_iter().map(|site| {
         let title = site.title.filter(|title| !title.is_empty()).unwrap_or_else(|| site.name.to_string());
         Choice::titled(site.name.to_string(), title)
@@ -318,11 +319,11 @@ async fn stages(client: &Client, form: &Value) -> Vec<Choice> {
     register.into_iter().flat_map(|register| register.data.stages).map(|stage| Choice::of(stage.title)).collect()
 }
 
-async fn role_choices(client: &Client, prefix: &str) -> Result<Vec<Choice>, ApiRefusal> {
+pub async fn role_choices(client: &Client, prefix: &str) -> Result<Vec<Choice>, ApiRefusal> {
     Ok(roles(client).await?.iter().map(|role| Choice::of(format!("{prefix}{}", role.name))).collect())
 }
 
-async fn door_choices(client: &Client) -> Result<Vec<Choice>, ApiRefusal> {
+pub async fn door_choices(client: &Client) -> Result<Vec<Choice>, ApiRefusal> {
     let sites = sites(client).await?;
     let choice = |door: DeviceRow| {
         let site = sites.iter().find(|site| sites.len() > 1 && site.value == door.site.as_str());

@@ -11,6 +11,7 @@ mod login;
 mod monitor;
 mod register;
 mod subject;
+mod visit_kind;
 
 pub use draft::Draft;
 pub use layout::roles;

@@ -64,13 +64,9 @@ pub fn unfold(form: &mut Value) {
     let key = form["key"].clone();
     let asked = form["form"].as_array().cloned().unwrap_or_default();
     for row in form["fields"].as_array_mut().into_iter().flatten() {
-        row["details"] = json!(details(row));
+        unfold_row(row);
         row["is_key"] = json!(row["name"] == key);
         row["is_later"] = json!(!asked.is_empty() && !asked.contains(&row["name"]) && row["formula"].is_null());
-        if row["title"].is_null() {
-            row["title"] = json!(label(row));
-            row["shown_title"] = row["title"].clone();
-        }
     }
     if let Some((amount, unit)) = form["target"]["within"].as_str().and_then(amount_and_unit) {
         form["target"]["amount"] = json!(amount);
@@ -114,7 +110,15 @@ pub fn mistake(form: &Value) -> Option<&'static str> {
     }
 }
 
-fn fold_row(row: &mut Value) {
+pub(super) fn unfold_row(row: &mut Value) {
+    row["details"] = json!(details(row));
+    if row["title"].is_null() {
+        row["title"] = json!(label(row));
+        row["shown_title"] = row["title"].clone();
+    }
+}
+
+pub(super) fn fold_row(row: &mut Value) {
     let typed = row["details"].clone();
     let is_changed = row["details"].as_str().unwrap_or_default() != details(row);
     for (kind, key) in DETAILS {
@@ -196,7 +200,7 @@ fn columns(titles: &[&str], earlier: &Value) -> Value {
 }
 
 /// Gives each field without a name one that expressions can use, from its title.
-fn name_all(fields: &mut [Value]) {
+pub(super) fn name_all(fields: &mut [Value]) {
     for index in 0..fields.len() {
         if !fields[index]["name"].is_null() {
             continue;

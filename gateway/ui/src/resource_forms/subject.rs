@@ -1,8 +1,7 @@
 //! What can be changed with a form: its kind of resource, its addresses, and how its document differs from what the form shows.
 
 use super::field::set;
-use super::monitor;
-use super::register;
+use super::{monitor, register, visit_kind};
 use crate::segment;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -18,6 +17,7 @@ pub enum Subject {
     Printers,
     Monitors,
     Registers,
+    VisitKinds,
     Roles,
     Policies,
     Webhooks,
@@ -29,12 +29,13 @@ pub enum Subject {
 
 impl Subject {
     /// Those with a list under `/settings`.
-    pub const LISTED: [Self; 9] = [
+    pub const LISTED: [Self; 10] = [
         Self::Areas,
         Self::Rooms,
         Self::Parking,
         Self::Printers,
         Self::Registers,
+        Self::VisitKinds,
         Self::Roles,
         Self::Policies,
         Self::Webhooks,
@@ -48,6 +49,7 @@ impl Subject {
             Self::Printers => "printer",
             Self::Monitors => "monitor",
             Self::Registers => "register",
+            Self::VisitKinds => "visit-kind",
             Self::Roles => "role",
             Self::Policies => "policy",
             Self::Webhooks => "webhook",
@@ -61,7 +63,7 @@ impl Subject {
     pub fn permission(self) -> Verb {
         match self {
             Self::Areas | Self::Rooms | Self::Parking | Self::Printers | Self::Monitors => Verb::Devices,
-            Self::Registers => Verb::Flows,
+            Self::Registers | Self::VisitKinds => Verb::Flows,
             Self::Roles | Self::Policies => Verb::People,
             Self::Webhooks | Self::Clients | Self::Connections => Verb::Connections,
             Self::SingleSignOn | Self::Backups => Verb::Mesh,
@@ -120,11 +122,11 @@ impl Subject {
     /// A declared document, as the fields of the form read it.
     pub fn unfold(self, document: Value) -> Value {
         let mut form = self.part().map(|part| document[part].clone()).unwrap_or(document);
-        if self == Self::Monitors {
-            monitor::unfold(&mut form);
-        }
-        if self == Self::Registers {
-            register::unfold(&mut form);
+        match self {
+            Self::Monitors => monitor::unfold(&mut form),
+            Self::Registers => register::unfold(&mut form),
+            Self::VisitKinds => visit_kind::unfold(&mut form),
+            _ => {}
         }
         if matches!(self, Self::Connections | Self::SingleSignOn) {
             let rows =
@@ -152,11 +154,11 @@ impl Subject {
 
     /// The opposite of [`Self::unfold`], as `apply` accepts it.
     pub fn fold(self, mut form: Value, name: &str) -> Value {
-        if self == Self::Monitors {
-            monitor::fold(&mut form);
-        }
-        if self == Self::Registers {
-            register::fold(&mut form);
+        match self {
+            Self::Monitors => monitor::fold(&mut form),
+            Self::Registers => register::fold(&mut form),
+            Self::VisitKinds => visit_kind::fold(&mut form),
+            _ => {}
         }
         if let Some(rows) = form["roles"].as_array() {
             let mut groups = Map::new();
@@ -227,6 +229,10 @@ mod tests {
             (Subject::Webhooks, webhook(json!({ "hmac": { "use": "file", "header": "x-signature", "max_age_s": 9 } }))),
             (Subject::Connections, json!({ "kind": "connection", "name": "a", "roles": { "it": ["guard", "host"] }, "channels": {} })),
             (Subject::Connections, json!({ "kind": "connection", "name": "a", "roles": {}, "headers": { "sap-client": "100" } })),
+            (
+                Subject::VisitKinds,
+                json!({ "kind": "visit-kind", "name": "a", "heads_per": "bed", "fields": [{ "name": "bed", "type": "text", "required": true }] }),
+            ),
             (Subject::SingleSignOn, json!({ "kind": "organisation", "single_sign_on": { "issuer": "a", "roles": { "it": ["guard"] } } })),
         ] {
             assert_eq!(subject.fold(subject.unfold(document.clone()), "a"), document);

@@ -128,7 +128,11 @@ fn erase_visit_with(visit: &mut Visit, is_visitor: bool, erasure: &Erasure, mut 
         (journey.visitor_id, journey.name_key, journey.note) = (pseudonym.clone().into(), pseudonym.clone(), None);
         journey.signature.iter_mut().for_each(|signature| signature.name = pseudonym.clone());
         journey.former.clear();
+        journey.values = Value::Null;
         journey.id_check.iter_mut().for_each(|check| check.document = None);
+    }
+    if let Some(erased) = erasure.erase_value(&journey.values) {
+        journey.values = erased;
     }
     // Their name or address can have been entered for another visitor by mistake.
     for former in journey.former.iter_mut().filter(|_| visit.created_at <= erasure.at) {

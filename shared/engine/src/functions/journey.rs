@@ -5,13 +5,12 @@ use super::external::open_effect;
 use crate::core::caller::CallOutcome;
 use crate::core::caller::Caller;
 use crate::core::context::ApplyContext;
-use crate::doors::blocks;
 use crate::flows::policy::{self, Subject};
 use crate::state::effect::{Owner, Request};
 use crate::state::journey::{Awaited, IdCheck, Step, StepKind};
 use crate::state::visit::{Visit, VisitState};
 use crate::visits::recognition::CLEARED_MAX;
-use crate::visits::{register, view};
+use crate::visits::{conditions, register, view};
 use spalla_shared::id::{Actor, CredentialId, InstanceId};
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::policy::PolicyAction;
@@ -140,9 +139,8 @@ pub fn notify(context: &mut ApplyContext, owner: Owner, caller: &Caller, with: A
     }
     // A message that is repeated after an outage must not follow the cancellation or the arrival.
     let is_outdated = visit.state.has_ended() && &*about != "cancellation" || visit.state.is_present() && &*about == "invitation";
-    let holder = visit.journey.as_ref().map(|journey| &*journey.visitor_id);
     let is_blocked =
-        &*about == "pass" && (register::is_pass_stopped(context.state, visit) || blocks::find(context.state, holder, None).is_some());
+        &*about == "pass" && (register::is_pass_stopped(context.state, visit) || conditions::block(context.state, visit).is_some());
     if is_outdated || is_blocked || is_for_visitor && visit.visitor.email.is_none() && visit.visitor.phone.is_none() {
         return Ok(CallOutcome::Done(Ok(Value::object([("delivered", Value::Bool(false))]))));
     }

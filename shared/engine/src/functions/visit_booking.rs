@@ -154,6 +154,7 @@ fn booking(context: &ApplyContext, visit: Arguments, site: Option<Arc<str>>, flo
         room: short_text(visit, "room")?,
         car: visit.get("vehicle").map(|_| Car { needs_charging: vehicle.get("ev") == Some(&Value::Bool(true)) }),
         plate: short_text(vehicle, "plate")?,
+        values: Value::Null,
     };
     let host = host?;
     Ok(Booking {

@@ -48,9 +48,12 @@ impl State {
         self.person(id).map(|person| &*person.name).filter(|name| !name.is_empty())
     }
 
-    /// The name of a person, or else the id.
+    /// The name of a person or the title of a team, or else the id.
     pub fn person_name(&self, id: &str) -> String {
-        self.known_name(id).unwrap_or(id).to_owned()
+        match id.strip_prefix(spalla_shared::recipient::DUTY) {
+            Some(team) => permission::role(self, permission::known_assignment(self, team).0).title.to_string(),
+            None => self.known_name(id).unwrap_or(id).to_owned(),
+        }
     }
 
     /// One entry of a person's contact data, such as `email` or `phone`.

@@ -4,6 +4,8 @@ use super::passes::Pass;
 use crate::core::local_time;
 use crate::doors::rules::{self, Decision, policies};
 use crate::state::State;
+use crate::state::visit::Visit;
+use crate::visits::conditions;
 use crate::visits::hours::Hours;
 use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::resource::AccessRule;
@@ -31,8 +33,8 @@ pub(super) struct Entitlement<'a> {
     /// `false`: rules only deny, as for the pass of a flow.
     is_badge: bool,
     passes: &'a [Pass],
-    /// The hours of a visit, and how much earlier its pass opens.
-    visit: Option<(Hours, u64)>,
+    /// A visit, its hours, and how much earlier its pass opens.
+    visit: Option<(&'a Visit, Hours, u64)>,
     zone: Arc<TimeZoneRules>,
 }
 
@@ -44,13 +46,22 @@ struct Boundaries {
     once: Vec<WallTime>,
 }
 
+impl Boundaries {
+    fn add_schedule(&mut self, state: &State, name: Option<&str>) {
+        let schedule = name.and_then(|name| state.access_rules.schedules.get(name));
+        let times = schedule.into_iter().flat_map(|schedule| &schedule.hours).flat_map(|period| [period.from, period.until]);
+        self.daily.extend(times.map(|time| i64::from(time.0) * MINUTE_MS));
+    }
+}
+
 impl<'a> Entitlement<'a> {
     pub fn new(state: &'a State, site: &SiteId, person: &'a str, is_badge: bool, passes: &'a [Pass]) -> Self {
-        let rules = state.people.get(person).into_iter().flat_map(|person| rules::rules_of(state, person)).collect();
         let visit = passes.first().filter(|_| !is_badge).and_then(|pass| {
             let (_, visit) = state.visit_of_pass(&pass.credential.id)?;
-            Some((Hours::of(state, visit), visit.journey.as_ref()?.pass.as_ref()?.early_ms))
+            Some((visit, Hours::of(state, visit), visit.journey.as_ref()?.pass.as_ref()?.early_ms))
         });
+        let people = state.people.get(person).into_iter().chain(visit.iter().flat_map(|(visit, ..)| state.people_with_address_of(visit)));
+        let rules = people.flat_map(|person| rules::rules_of(state, person)).collect();
         Self { state, person, rules, is_badge, passes, visit, zone: local_time::of_site(state, site).rules }
     }
 
@@ -97,7 +108,9 @@ impl<'a> Entitlement<'a> {
             Decision::Allowed { .. } if self.is_badge => true,
             _ => {
                 self.grants().any(|(granted, times)| granted == door && times.contains(&at))
-                    && self.visit.as_ref().is_none_or(|(hours, early_ms)| hours.includes(at, *early_ms))
+                    && self.visit.as_ref().is_none_or(|(visit, hours, early_ms)| {
+                        hours.includes(at, *early_ms) && conditions::denial(self.state, visit, door, at).is_none()
+                    })
             }
         }
     }
@@ -111,9 +124,12 @@ impl<'a> Entitlement<'a> {
         for rule in self.rules.iter().filter(|rule| doors.iter().any(|door| rules::covers(state, rule, door))) {
             let validity = rule.validity();
             found.once.extend([validity.start, validity.end]);
-            let schedule = rule.schedule.as_ref().and_then(|name| state.access_rules.schedules.get(name));
-            let times = schedule.into_iter().flat_map(|schedule| &schedule.hours).flat_map(|period| [period.from, period.until]);
-            found.daily.extend(times.map(|time| i64::from(time.0) * MINUTE_MS));
+            found.add_schedule(state, rule.schedule.as_deref());
+        }
+        if let Some(kind) = self.visit.as_ref().and_then(|(visit, ..)| state.kind_of_visit(visit)) {
+            found.add_schedule(state, kind.schedule.as_deref());
+            // Papers end at midnight.
+            found.daily.insert(0);
         }
         for policy in doors.iter().flat_map(|door| policies::at_door(state, PolicyMode::Enforce, door)) {
             found.daily.extend(policy.require.quiet_hours.iter().flat_map(|quiet| quiet.ends()).map(|minute| minute * MINUTE_MS));
@@ -128,7 +144,7 @@ impl<'a> Entitlement<'a> {
         let daily = boundaries.daily.iter().map(|time| (time - wall - 1).rem_euclid(DAY_MS) + 1);
         let once = boundaries.once.iter().map(|time| time.0.saturating_sub(wall));
         let local = daily.chain(once).map(|ahead| Timestamp(at.0.saturating_add(ahead))).chain(self.zone.next_transition(at));
-        let of_visit = self.visit.as_ref().and_then(|(hours, early_ms)| {
+        let of_visit = self.visit.as_ref().and_then(|(_, hours, early_ms)| {
             hours.period(at).map(|(start, end)| [Timestamp(start.0.saturating_sub_unsigned(*early_ms)), end])
         });
         let of_grants = self.grants().flat_map(|(_, times)| [times.start, times.end]);

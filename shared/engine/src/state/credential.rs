@@ -77,4 +77,6 @@ pub(crate) enum PassRule {
     /// The grants decide.
     InHours,
     OutsideHours,
+    /// With the reason.
+    Refused(&'static str),
 }

@@ -25,7 +25,11 @@ pub struct Flow {
 impl Flow {
     /// The tag by which pages and other systems find the flow for a purpose, for example `lockdown`.
     pub fn form(&self) -> Option<&str> {
-        self.document.get("document")?.get("tags")?.get("form")?.as_str()
+        self.tag("form")?.as_str()
+    }
+
+    pub fn tag(&self, name: &str) -> Option<&Value> {
+        self.document.get("document")?.get("tags")?.get(name)
     }
 }
 

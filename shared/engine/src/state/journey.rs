@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use spalla_shared::id::{Actor, DeviceId, InstanceId, PersonId};
 use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
 pub use spalla_shared::visit_step::StepKind;
 use std::sync::Arc;
 
@@ -59,6 +60,12 @@ pub struct Journey {
     /// Ids of the passes that were withdrawn or lost. Records still refer to them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former_passes: Vec<Arc<str>>,
+    /// The name of its declared kind.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub visit_kind: Option<Arc<str>>,
+    /// Of the fields of that kind.
+    #[serde(default, skip_serializing_if = "Value::is_null")]
+    pub values: Value,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -198,6 +205,9 @@ pub struct Terms {
     pub room: Option<Arc<str>>,
     pub car: Option<Car>,
     pub plate: Option<Arc<str>>,
+    /// See [`Journey::values`].
+    #[serde(default, skip_serializing_if = "Value::is_null")]
+    pub values: Value,
 }
 
 /// What earlier visits say about a visitor.

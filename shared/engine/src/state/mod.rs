@@ -207,6 +207,8 @@ pub struct State {
     /// By the name of their role.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub rotas: BTreeMap<Arc<str>, Arc<spalla_shared::resource::Rota>>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub visit_kinds: BTreeMap<Arc<str>, Arc<spalla_shared::resource::KindOfVisit>>,
     /// Rules above all flows, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub policies: BTreeMap<Arc<str>, Arc<Policy>>,
@@ -475,6 +477,7 @@ impl State {
             secrets: Secrets::default(),
             roles: BTreeMap::new(),
             rotas: BTreeMap::new(),
+            visit_kinds: BTreeMap::new(),
             policies: BTreeMap::new(),
             pending_changes: BTreeMap::new(),
             staged_deploys: BTreeMap::new(),

@@ -71,7 +71,7 @@ pub struct Visit {
     pub reason: Option<Arc<str>>,
     pub site: Option<SiteId>,
     pub visitor: Visitor,
-    /// Id of a person.
+    /// Id of a person, or `duty:ROLE` for a team.
     pub host: Option<PersonId>,
     pub room: Option<Arc<str>>,
     pub from: Option<Timestamp>,
@@ -104,6 +104,9 @@ pub struct Booking {
     pub code: Option<Arc<str>>,
     pub note: Option<Arc<str>>,
     pub terms: Terms,
+    /// See [`Journey::visit_kind`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub visit_kind: Option<Arc<str>>,
 }
 
 impl Visit {
@@ -125,6 +128,11 @@ impl Visit {
     pub fn case_ids<'a>(&'a self, id: &'a InstanceId) -> impl Iterator<Item = &'a str> {
         let instance = self.journey.as_ref().and_then(|journey| journey.instance.as_ref());
         std::iter::once(id).chain(instance).map(InstanceId::as_str)
+    }
+
+    /// The host, if that is a team: `duty:ROLE`.
+    pub fn team(&self) -> Option<&str> {
+        self.host.as_deref().filter(|host| host.starts_with(spalla_shared::recipient::DUTY))
     }
 
     pub fn former_passes(&self) -> &[Arc<str>] {
@@ -220,13 +228,14 @@ impl Visit {
             room: self.room.clone(),
             car: journey.car,
             plate: self.visitor.plate.clone(),
+            values: journey.values.clone(),
         }
     }
 
     pub(crate) fn set_terms(&mut self, journey: &mut Journey, terms: &Terms) {
         (self.from, self.until, self.room, self.visitor.plate) =
             (Some(terms.from), Some(terms.until), terms.room.clone(), terms.plate.clone());
-        (journey.is_daily, journey.car) = (terms.is_daily, terms.car);
+        (journey.is_daily, journey.car, journey.values) = (terms.is_daily, terms.car, terms.values.clone());
     }
 
     pub(crate) fn come_in(&mut self, journey: &mut Journey, at: Timestamp) {
@@ -255,5 +264,13 @@ impl Visit {
     /// Inside for longer than booked.
     pub fn is_overstayed(&self, now: Timestamp) -> bool {
         self.state == VisitState::Inside && self.until.is_some_and(|until| until < now)
+    }
+}
+
+impl super::State {
+    /// The declared people whose address the visitor gives. The visitor is bound by their restrictions, and gains none of their rights.
+    pub(crate) fn people_with_address_of(&self, visit: &Visit) -> Vec<&spalla_shared::resource::Person> {
+        let address = visit.visitor.email.as_deref().filter(|_| self.rules().binds_visitors_by_their_address());
+        address.map(|address| self.people.named(address).collect()).unwrap_or_default()
     }
 }

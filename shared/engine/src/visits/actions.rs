@@ -1,5 +1,6 @@
 //! What people do with a visit. The mesh group applies an action to its copy at once, and sends it to the building, whose answer counts.
 
+use super::conditions::{self, Obstacle};
 use super::hours::{self, Hours};
 use super::recognition::{has_name, name_id};
 use super::register::{self, is_building};
@@ -140,12 +141,25 @@ pub(super) fn perform(state: &State, now: Timestamp, visit: &mut Visit, request:
     if is_screened_for_block(state, visit, request) {
         return Ok(Vec::new());
     }
-    let Some(mut journey) = visit.journey.take() else { return Ok(Vec::new()) };
-    let hours = Hours::of_parts(state, visit, Some(&journey));
-    let steps =
-        Change { visit, journey: &mut journey, hours, request, now, is_building: is_building(state), rules: state.rules() }.perform();
-    visit.journey = Some(journey);
-    steps
+    let mut changed = visit.clone();
+    let Some(mut journey) = changed.journey.take() else { return Ok(Vec::new()) };
+    let hours = Hours::of_parts(state, &changed, Some(&journey));
+    let (is_building, rules) = (is_building(state), state.rules());
+    let steps = Change { visit: &mut changed, journey: &mut journey, hours, request, now, is_building, rules }.perform()?;
+    changed.journey = Some(journey);
+    check_conditions(state, visit, &changed, now)?;
+    *visit = changed;
+    Ok(steps)
+}
+
+/// A visitor who comes in meets all conditions of the kind. One who moves to another bed needs a place there.
+fn check_conditions(state: &State, before: &Visit, after: &Visit, now: Timestamp) -> Result<(), Obstacle> {
+    let [old, new] = [before, after].map(|visit| visit.journey.as_ref().map(|journey| &journey.values));
+    match (before.state.is_present(), after.state.is_present()) {
+        (false, true) => conditions::obstacle(state, after, now).map_or(Ok(()), Err),
+        (true, true) if old != new && conditions::is_full(state, after) => Err(Obstacle::Full),
+        _ => Ok(()),
+    }
 }
 
 /// Both the building and the mesh group can make the request that follows from a block.

@@ -1,6 +1,7 @@
 //! What devices do with a visit: its pass at a reader, a passage, and a document at an ID scanner.
 
 use super::actions;
+use super::conditions::{self, Obstacle};
 use super::hours::Hours;
 use super::recognition::due_visit;
 use super::register::{self, is_building};
@@ -27,11 +28,15 @@ const LATE_MS: u64 = 10_000;
 pub(crate) fn pass_rule(state: &State, now: Timestamp, credential: &CredentialId, door: &DeviceId, leaves: bool) -> Option<PassRule> {
     let (_, visit) = state.visit_of_pass(credential)?;
     let pass = visit.journey.as_ref()?.pass.as_ref()?;
-    Some(match () {
-        () if leaves && pass.doors().any(|own| own == door) => PassRule::LetOut,
-        () if Hours::of(state, visit).includes(now, pass.early_ms) => PassRule::InHours,
-        () => PassRule::OutsideHours,
-    })
+    if leaves && pass.doors().any(|own| own == door) {
+        return Some(PassRule::LetOut);
+    }
+    if !Hours::of(state, visit).includes(now, pass.early_ms) {
+        return Some(PassRule::OutsideHours);
+    }
+    let lacks_place = || !visit.state.is_present() && !conditions::is_barrier(visit, door) && conditions::is_full(state, visit);
+    let denial = conditions::denial(state, visit, door, now).or_else(|| lacks_place().then_some(Obstacle::Full.code()));
+    Some(denial.map_or(PassRule::InHours, PassRule::Refused))
 }
 
 /// Records the decision about a pass. `denial`: the reason why the door stays closed.
@@ -105,7 +110,7 @@ pub(crate) fn record_document(context: &mut ApplyContext, event: &Event) {
     };
     let is_valid = event.data.get("valid").and_then(Value::as_bool) == Some(true);
     for action in [VisitAction::CheckId { is_valid }, VisitAction::CheckIn { proof: Proof::Scanner, is_id_checked: false }] {
-        // Cannot fail: the visit has not ended, and this is its building.
+        // A visitor whom the kind of the visit keeps out is not checked in, and the desk shows why.
         let _ = actions::act(context, std::slice::from_ref(&id), &action, &by);
     }
 }

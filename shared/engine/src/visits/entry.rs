@@ -1,6 +1,7 @@
 //! New visits: invitations, and visitors who come without one. A visitor who has a visit at that time gets no second one.
 
 use super::actions::{self, check_room, submit};
+use super::conditions::{self, Obstacle};
 use super::hours;
 use super::recognition;
 use super::register::{self, is_building};
@@ -63,6 +64,10 @@ pub(crate) fn invite(
         }
         visits.push((own_id, visit));
     }
+    let can_open = |visit: &Visit| conditions::next_opening(context.state, visit, context.time_of_day()).is_some();
+    if booking.visit_kind.is_some() && !visits.iter().any(|(_, visit)| can_open(visit)) {
+        return Err(Obstacle::Closed.into());
+    }
     let mut of_host = recognition::open_visits_of(context.state, booking).filter(|(_, known)| known.host == booking.host);
     if let Some((known, _)) = of_host.find(|(_, known)| visits.iter().any(|(_, visit)| visit.overlaps(known))) {
         let message = format!("{} is already invited for this time; change that visit ({known}) instead", booking.visitor.name);
@@ -90,6 +95,7 @@ fn walk_in(context: &mut ApplyContext, id: &InstanceId, booking: &Booking, (proo
     let id = match known {
         Some((known, _)) => known.clone(),
         None => {
+            conditions::obstacle(context.state, &visit, context.time_of_day()).map_or(Ok(()), Err)?;
             register::reserve(context, 1)?;
             register::commit(context, id, visit, vec![Step::new(StepKind::Registered, context.time_of_day(), by.clone())]);
             id.clone()
@@ -119,6 +125,7 @@ pub(crate) fn new_visit(context: &ApplyContext, id: &InstanceId, booking: &Booki
         visitor_id: if known.id.is_empty() { format!("visitor-{id}").into() } else { known.id },
         name_key: name_key(&booking.visitor.name).into(),
         kind: booking.kind,
+        visit_kind: booking.visit_kind.clone(),
         code: booking.code.clone(),
         note: booking.note.clone(),
         // Anybody can type the name of an earlier visitor.

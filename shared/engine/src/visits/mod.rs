@@ -12,6 +12,7 @@
 //! | module | job |
 //! |---|---|
 //! | `hours`, `recognition` | when a visit takes place; which visits belong to one visitor |
+//! | `conditions` | what the kind of a visit, and the restrictions of a declared person, mean for it |
 //! | `register` | stores and removes visits, records steps, wakes flows |
 //! | `ended` | takes ended visits out of the mesh state |
 //! | `actions` | what people do with a visit |
@@ -25,6 +26,7 @@
 
 pub(crate) mod actions;
 pub(crate) mod clock;
+pub mod conditions;
 pub(crate) mod copies;
 pub mod doors;
 pub(crate) mod ended;

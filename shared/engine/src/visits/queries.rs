@@ -6,12 +6,24 @@ use crate::state::journey::{Awaited, Step, StepKind};
 use crate::state::visit::Visit;
 use crate::state::watch_list::WatchEntry;
 use spalla_shared::id::{CredentialId, InstanceId, SiteId};
-use spalla_shared::resource::Printer;
+use spalla_shared::resource::{KindOfVisit, Printer};
 use std::sync::Arc;
 
 impl State {
     pub fn visit(&self, id: &InstanceId) -> Option<&Visit> {
         self.visits.get(id)
+    }
+
+    pub fn visit_kind(&self, name: &str) -> Option<&KindOfVisit> {
+        self.visit_kinds.get(name).map(AsRef::as_ref)
+    }
+
+    pub fn kind_of_visit(&self, visit: &Visit) -> Option<&KindOfVisit> {
+        self.visit_kind(visit.journey.as_ref()?.visit_kind.as_deref()?)
+    }
+
+    pub fn all_visit_kinds(&self) -> impl Iterator<Item = &KindOfVisit> {
+        self.visit_kinds.values().map(AsRef::as_ref)
     }
 
     pub fn has_visit(&self, id: &InstanceId) -> bool {

@@ -98,8 +98,11 @@ pub fn open_visits_of<'a>(state: &'a State, booking: &'a Booking) -> impl Iterat
 pub(super) fn is_visit_of(rules: Rules, visit: &Visit, booking: &Booking, name: &str) -> bool {
     let Some(journey) = visit.journey.as_deref() else { return false };
     let is_same_kind = (journey.kind == VisitKind::Delivery) == (booking.kind == VisitKind::Delivery);
+    // A visitor who names no kind gets the conditions of the visit that they have.
+    let has_values = booking.visit_kind.is_none() || (&booking.visit_kind, &booking.terms.values) == (&journey.visit_kind, &journey.values);
     visit.site == booking.site
         && is_same_kind
+        && has_values
         && has_name(rules, visit, journey, name)
         && is_same_visitor(rules, visit, &booking.visitor, booking.host.as_deref())
 }

@@ -1,6 +1,7 @@
 //! The register in a mesh group and a site group that are connected or cut off. `config/scenarios/visitor.yaml` has the journeys in one group.
 
 mod ended;
+mod kinds;
 mod lost_data;
 mod names;
 mod namesakes;

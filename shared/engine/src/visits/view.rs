@@ -1,10 +1,11 @@
 //! A visit as flows see it.
 
+use super::conditions;
 use super::hours::Hours;
-use crate::doors::blocks;
 use crate::state::State;
 use crate::state::visit::Visit;
 use spalla_shared::id::InstanceId;
+use spalla_shared::resource::KindOfVisit;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -25,7 +26,9 @@ pub fn to_value(state: &State, id: &InstanceId, visit: &Visit) -> Value {
     let id_check = journey.id_check.as_ref();
     let id_check = id_check.map(|check| Value::object([("valid", Value::Bool(check.is_valid)), ("by", Value::from(check.by.as_str()))]));
     let is_on_time = visit.arrived_at.is_some_and(|at| Hours::of(state, visit).is_on_day_of(at)) && !journey.was_late();
-    let blocked = blocks::find(state, Some(&journey.visitor_id), None).map(|_| ("blocked", Value::Bool(true)));
+    let blocked = conditions::block(state, visit).map(|_| ("blocked", Value::Bool(true)));
+    let team = visit.team().map(|team| ("team", Value::from(team)));
+    let kind = state.kind_of_visit(visit).map(|kind| ("visitKind", kind_value(kind, &journey.values)));
     let fields = [
         ("visit", Value::from(id.as_str())),
         ("reference", Value::String(journey.reference.clone().unwrap_or_else(|| id.as_str().into()))),
@@ -50,5 +53,18 @@ pub fn to_value(state: &State, id: &InstanceId, visit: &Visit) -> Value {
         ("admitted", Value::Bool(journey.is_admitted)),
         ("credentialId", text(&visit.credential)),
     ];
-    Value::object(fields.into_iter().chain(blocked))
+    Value::object(fields.into_iter().chain(blocked).chain(team).chain(kind))
+}
+
+/// Without personal values, which traces must not show.
+fn kind_value(kind: &KindOfVisit, values: &Value) -> Value {
+    let text = |text: &Option<Arc<str>>| text.clone().map_or(Value::Null, Value::String);
+    let shown = kind.fields.iter().filter(|field| !field.personal);
+    Value::object([
+        ("name", Value::String(kind.name.clone())),
+        ("opens", Value::array(kind.opens.iter().cloned().map(Value::String).collect())),
+        ("approval", text(&kind.approval)),
+        ("agreement", text(&kind.agreement_text)),
+        ("values", Value::object(shown.filter_map(|field| Some((&*field.name, values.get(&field.name)?.clone()))))),
+    ])
 }

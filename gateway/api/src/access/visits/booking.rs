@@ -13,7 +13,7 @@ endpoints! {
         route: POST "/api/v1/visits",
         body: NewVisit,
         response: Data<VisitChanged>,
-        errors: { 400: "`details` has the `field` and the `reason`", 409: "The visitor is already invited for this time" },
+        errors: { 400: "`details` has the `field` and the `reason`", 409: "The visitor is already invited for this time, or a condition of the kind is not met" },
         access: NeedsEither(Verb::Invite, Verb::Start, Scope::Any),
         from_cloud: Operation,
     }
@@ -74,6 +74,16 @@ pub struct NewVisit {
     /// For the visitor, in the invitation.
     pub note: Option<String>,
     pub repeat: Option<VisitRepeat>,
+    /// The name of a declared kind of visit. Its team, if it has one, is the host.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub visit_kind: Option<String>,
+    /// By the fields of the kind, as for an entry of a register.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    pub values: Option<serde_json::Value>,
+    /// Of whoever has typed the values. Without one, `1,234` is refused.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub language: Option<String>,
     /// The visitor is here, and is checked in at once. One who is expected today gets no second visit.
     #[serde(default)]
     pub check_in: bool,
@@ -153,4 +163,11 @@ pub struct VisitChange {
     /// False: the visitor no longer comes by car.
     pub by_car: Option<bool>,
     pub car: Option<NewCar>,
+    /// Replaces all values of the fields of its kind.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    pub values: Option<serde_json::Value>,
+    /// Of whoever has typed the values. Without one, `1,234` is refused.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub language: Option<String>,
 }

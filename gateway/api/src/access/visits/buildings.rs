@@ -4,6 +4,7 @@ use super::guests::BuildingView;
 use crate::Access::NeedsEither;
 use crate::{Page, PageQuery, Scope, endpoints};
 use serde::{Deserialize, Serialize};
+use spalla_shared::field::Field;
 use spalla_shared::verb::Verb;
 use utoipa::ToSchema;
 
@@ -36,6 +37,8 @@ pub struct VisitFlow {
     /// none, reception or scanner
     pub id_check: String,
     pub rooms: Vec<VisitRoom>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub kinds: Vec<OfferedKind>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
@@ -43,4 +46,14 @@ pub struct VisitRoom {
     /// The value of `room` in a visit.
     pub name: String,
     pub title: String,
+}
+
+/// A declared kind of visit.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct OfferedKind {
+    pub name: String,
+    pub title: String,
+    /// The title of the team that is the host.
+    pub team: Option<String>,
+    pub fields: Vec<Field>,
 }

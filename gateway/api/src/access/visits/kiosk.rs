@@ -1,6 +1,7 @@
 //! The tablet at an entrance.
 
 use super::booking::NewVisitor;
+use super::buildings::OfferedKind;
 use super::guests::BuildingView;
 use crate::Access::NeedsEither;
 use crate::content::Raw;
@@ -92,6 +93,9 @@ pub struct Kiosk {
     pub kept_days: u32,
     #[serde(default)]
     pub takes_photos: bool,
+    /// The kinds of visit that visitors can choose.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub kinds: Vec<OfferedKind>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, IntoParams)]
@@ -156,6 +160,16 @@ pub struct KioskRegistration {
     /// A courier, who gets no pass.
     #[serde(default)]
     pub delivery: bool,
+    /// The name of a declared kind of visit. Its team, if it has one, is the host.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub visit_kind: Option<String>,
+    /// By the fields of the kind, as for an entry of a register.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    pub values: Option<serde_json::Value>,
+    /// Of whoever has typed the values. Without one, `1,234` is refused.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub language: Option<String>,
     /// Idempotency key.
     pub key: Option<String>,
 }

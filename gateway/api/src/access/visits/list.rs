@@ -2,8 +2,9 @@
 
 use super::printing::PrinterChoice;
 use super::rows::{VisitRow, VisitStepRow};
-use crate::Access::NeedsEither;
-use crate::{Page, Scope, endpoints};
+use crate::Access::{Needs, NeedsEither};
+use crate::registers::figures::{EntryFigureQuery, EntryFigures};
+use crate::{Page, Read, Scope, endpoints};
 use serde::{Deserialize, Serialize};
 use spalla_shared::freshness::Freshness;
 use spalla_shared::verb::Verb;
@@ -18,6 +19,15 @@ endpoints! {
         response: Page<VisitRow>,
         // Hosts see and change their own visits. The handlers check the building of each visit.
         access: NeedsEither(Verb::View, Verb::Invite, Scope::Any),
+    }
+
+    /// The figures of the visitors who arrived in a period, with the stages `waiting` and `inside`. `late`: stayed longer than booked.
+    /// `by`: `site`, `kind`, `host` or `company`.
+    ShowVisitFigures {
+        route: GET "/api/v1/visits/figures",
+        query: EntryFigureQuery,
+        response: Read<EntryFigures>,
+        access: Needs(Verb::View, Scope::Any),
     }
 
     /// One visit.
@@ -39,7 +49,7 @@ pub struct VisitQuery {
     /// `back`: gone, but let in again by another system; in `totals` only if there is such a visit. `overstayed`: inside for longer than
     /// booked.
     pub state: Option<String>,
-    /// Part of the name, company or number plate of the visitor, of the host or of the room; or the code of an invitation.
+    /// Part of the name, company or number plate of the visitor, of the host, the room or a value; or the code of an invitation.
     pub search: Option<String>,
     /// The code of an invitation, with or without its hyphen.
     pub code: Option<String>,
@@ -54,6 +64,8 @@ pub struct VisitQuery {
     pub visitor: Option<String>,
     /// Part of the name of a visitor: of each visitor with such a name, only the visit that was entered last. No deliveries.
     pub returning: Option<String>,
+    /// The id of a visit: those with the same building, host and start.
+    pub group: Option<String>,
     /// Default 100, at most 1,000.
     pub limit: Option<usize>,
     /// `next` of the previous page.
@@ -86,6 +98,9 @@ pub struct VisitResponse {
     /// Number of other visits of this visitor that the caller can see.
     #[serde(default)]
     pub other_visits: usize,
+    /// Number of visits with this building, host and start that are not over.
+    #[serde(default)]
+    pub group_len: usize,
     /// This gateway has no contact with the building, so the visit may be outdated.
     #[serde(default)]
     pub is_cut_off: bool,

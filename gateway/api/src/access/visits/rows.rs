@@ -64,7 +64,7 @@ pub struct VisitorRow {
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct HostRow {
     pub id: String,
-    /// Null if no such person is declared.
+    /// Null if no such person is declared. The id of a team is `duty:ROLE`.
     pub name: Option<String>,
     /// The host is deactivated.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -137,6 +137,33 @@ pub struct JourneyRow {
     /// A door of the building has accepted the pass.
     #[serde(default)]
     pub has_entered: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub visit_kind: Option<VisitKindRow>,
+}
+
+/// The declared kind of a visit.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct VisitKindRow {
+    pub name: String,
+    pub title: String,
+    /// Those that are not empty. Personal ones only for callers who can change the visit, or are asked about it.
+    pub values: Vec<VisitValue>,
+    /// What keeps the visitor out: `no-visiting-hours`, `no-place-free` or `no-valid-papers`.
+    pub obstacle: Option<String>,
+    /// With `no-valid-papers`: the titles of the register and of its field.
+    pub missing_paper: Option<String>,
+    /// It has visiting hours, and now is outside them.
+    pub is_closed: bool,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct VisitValue {
+    pub name: String,
+    pub title: String,
+    #[schema(value_type = Value)]
+    pub value: serde_json::Value,
+    /// The value for people.
+    pub text: String,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

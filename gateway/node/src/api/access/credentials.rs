@@ -14,7 +14,7 @@ use spalla_engine::doors::blocks;
 use spalla_engine::people::badges::lookup;
 use spalla_engine::state::credential::Credential;
 use spalla_engine::state::visit::Visit;
-use spalla_engine::visits::hours::Hours;
+use spalla_engine::visits::conditions;
 use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
 use spalla_shared::id::{CredentialId, InstanceId};
 use spalla_shared::time::Timestamp;
@@ -156,5 +156,5 @@ fn check_state(app: &App, mut verified: Verified) -> Checked {
 
 fn is_between_days(app: &App, visit: &Visit, now: Timestamp) -> bool {
     let pass = visit.journey.as_ref().and_then(|journey| journey.pass.as_ref());
-    pass.is_some_and(|pass| !Hours::of(&app.group.state().read(), visit).includes(now, pass.early_ms))
+    pass.is_some() && conditions::next_opening(&app.group.state().read(), visit, now) != Some(now)
 }

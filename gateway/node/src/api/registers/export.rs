@@ -4,17 +4,16 @@ use super::list;
 use super::rights::Seen;
 use super::rows::Rows;
 use super::selection::{self, Found, Selection};
-use crate::api::{App, Routes, propose_to};
+use crate::api::table_file::{self, Table};
+use crate::api::{App, Routes};
 use crate::auth::Principal;
-use axum::http::header;
 use spalla_api::content::Raw;
 use spalla_api::registers::files::ExportEntries;
 use spalla_api::{ApiError, ErrorCode};
-use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
 use spalla_shared::field::{Field, FieldType};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
-use spalla_systems::table_export::{Format, mixed_workbook, push_csv};
+use std::sync::Arc;
 
 /// The file is built in memory.
 const ROWS_MAX: usize = 50_000;
@@ -25,8 +24,7 @@ pub fn routes() -> Routes {
 }
 
 async fn export(app: App, principal: Principal, ExportEntries { name, query }: ExportEntries) -> Result<Raw, ApiError> {
-    let format = query.format.as_deref().unwrap_or("csv");
-    let format = Format::parse(format).ok_or_else(|| ApiError::invalid(format!("invalid `format` `{format}`; use csv, json or xlsx")))?;
+    let format = table_file::format(query.format.as_deref())?;
     let seen = Seen::find(&app, &principal, &name)?;
     if !seen.may_export(&app.group.state().read(), &principal) {
         return Err(ApiError::new(
@@ -48,41 +46,17 @@ async fn export(app: App, principal: Principal, ExportEntries { name, query }: E
         )));
     }
     let (found, _) = selection.page(&app, None, ROWS_MAX).await?;
-    let target = format!("{} entries of {name}", found.len()).into();
-    let entry = ClientAuditEntry { client: principal.actor, action: ClientAuditAction::AuditExported, first_target: target, count: 1 };
-    let key = format!("{:032x}", rand::random::<u128>()).into();
-    propose_to(&app.reachable_group(), Command::AuditClients { node: app.config.node, entries: vec![entry], key }).await?;
-    let rows = Rows::new(&app, &seen.register);
-    let file = tokio::task::spawn_blocking(move || write(format, &seen, &rows, &found)).await;
-    let file = file.map_err(|error| ApiError::internal(error.to_string()))?.map_err(ApiError::internal)?;
-    let name = format!("attachment; filename=\"{name}.{}\"", format.extension());
-    Ok(Raw::new(([(header::CONTENT_TYPE, format.content_type().to_owned()), (header::CONTENT_DISPOSITION, name)], file)))
+    table_file::record(&app, principal.actor, format!("{} entries of {name}", found.len())).await?;
+    let rows = Arc::new(Rows::new(&app, &seen.register));
+    table(seen, rows.clone()).file(&name, format, found, move |found| rows.row(&found)).await
 }
 
-fn write(format: Format, seen: &Seen, rows: &Rows, found: &[Found]) -> Result<Vec<u8>, String> {
-    let stages: Vec<String> = list::stages(seen).into_iter().map(|stage| stage.title).collect();
-    let of_stages: Vec<String> = stages.iter().map(|stage| format!("Minutes: {stage}")).collect();
-    let fields = seen.register.fields.iter().map(heading).collect::<Vec<_>>();
-    let names: Vec<&str> = fields.iter().map(String::as_str).chain(OWN_COLUMNS).chain(of_stages.iter().map(String::as_str)).collect();
-    let table = found.iter().map(|found| cells(seen, rows, &stages, found));
-    match format {
-        Format::Json => {
-            serde_json::to_vec(&found.iter().map(|found| rows.row(found)).collect::<Vec<_>>()).map_err(|error| error.to_string())
-        }
-        Format::Xlsx => {
-            let minutes_from = fields.len() + OWN_COLUMNS.len() - 1;
-            let is_number_field = |column: usize| seen.register.fields.get(column).is_some_and(|field| field.kind == FieldType::Number);
-            let has_numbers = |column: usize| column >= minutes_from || is_number_field(column);
-            mixed_workbook("Entries", &names, has_numbers, &table.collect::<Vec<_>>()).map_err(|error| error.to_string())
-        }
-        Format::Csv => {
-            // Without this mark, Excel misreads every name with an accent.
-            let mut text = String::from('\u{feff}');
-            push_csv(&mut text, &names);
-            table.for_each(|cells| push_csv(&mut text, &cells));
-            Ok(text.into_bytes())
-        }
-    }
+fn table(seen: Seen, rows: Arc<Rows>) -> Table<Found> {
+    let stages: Vec<String> = list::stages(&seen).into_iter().map(|stage| stage.title).collect();
+    let fields = seen.register.fields.iter().map(|field| (heading(field), field.kind == FieldType::Number));
+    let own = OWN_COLUMNS.map(|name| (name.to_owned(), name == "Minutes"));
+    let columns = fields.chain(own).chain(stages.iter().map(|stage| (format!("Minutes: {stage}"), true))).collect();
+    Table { sheet: "Entries", columns, cells: Box::new(move |found| cells(&seen, &rows, &stages, found)) }
 }
 
 /// The unit is here and not in the cells, so that a spreadsheet can add them up.

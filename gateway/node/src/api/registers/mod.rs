@@ -12,6 +12,7 @@ mod selection;
 
 use super::Routes;
 pub(super) use entries::sees_file;
+pub(super) use figures::Count;
 pub(super) use list::running_entries;
 pub(super) use rights::sees_any;
 

@@ -141,6 +141,7 @@ gain-emergency = Mit dieser Änderung an { $who } können sich Türen bei Feuer 
 gain-unlocking = { $who } ist zu mehr Zeiten für alle entriegelt.
 gain-client = Das Programm { $who } kann im Namen von Geräten Karten und Ausgänge melden.
 gain-flow-settings = Der Ablauf { $who } gibt Zugang, und diese seiner Einstellungen ändern sich: { $what }.
+gain-visit-kind = Die Besuchsart „{ $who }“ ist neu, oder ihre Türen, Zeiten oder Bedingungen ändern sich.
 gain-starters = Andere dürfen den Ablauf { $who } starten. Dafür genannt: { $what }.
 gain-policy = Die Richtlinie { $who } wird angelegt, geändert oder gelöscht.
 gain-life-safety = Der Notfallablauf { $who } ändert sich, oder was ihn auslöst. Keine Richtlinie hält einen solchen Ablauf auf.

@@ -141,6 +141,7 @@ gain-emergency = With this change of { $who }, doors may act differently in a fi
 gain-unlocking = { $who } is unlocked for everybody at more times.
 gain-client = The client { $who } can report cards and exits in the name of devices.
 gain-flow-settings = The flow { $who } gives access, and these of its settings change: { $what }.
+gain-visit-kind = The kind of visit “{ $who }” is new, or its doors, hours or conditions change.
 gain-starters = Others may start the flow { $who }. Named for it: { $what }.
 gain-policy = The policy { $who } is added, changed or deleted.
 gain-life-safety = The life-safety flow { $who } changes, or what starts it. No policy stops such a flow.

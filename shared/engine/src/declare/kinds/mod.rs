@@ -37,6 +37,7 @@ mod schedule;
 mod settings;
 mod site;
 mod system_door;
+mod visit_kind;
 mod webhook;
 
 use crate::core::context::ApplyContext;
@@ -87,6 +88,7 @@ macro_rules! with_kind {
             Badge => resource::Badge,
             Printer => resource::Printer,
             Register => resource::Register,
+            VisitKind => resource::KindOfVisit,
         )
     }};
     (@match $kind:expr, $type:ident, $body:expr, $($variant:ident => $struct:ty,)*) => {
@@ -126,6 +128,7 @@ pub(crate) fn deployable(resource: &Resource) -> &dyn Deployable {
         Resource::Badge(badge) => badge,
         Resource::Printer(printer) => printer,
         Resource::Register(register) => register,
+        Resource::VisitKind(kind) => kind,
     }
 }
 

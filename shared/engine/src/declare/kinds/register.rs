@@ -10,7 +10,7 @@ use crate::registers::entries;
 use crate::state::State;
 use spalla_shared::flow::plan::Plan;
 use spalla_shared::id::Actor;
-use spalla_shared::resource::{Register, Resource, ResourceKey, ResourceKind};
+use spalla_shared::resource::{KindOfVisit, Register, Resource, ResourceKey, ResourceKind};
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
 use std::sync::Arc;
@@ -40,6 +40,7 @@ impl Deployable for Register {
             }
             field.register.iter().try_for_each(|other| check_declared::<Self>(after, "register", other))?;
         }
+        after.unchanged::<KindOfVisit>().try_for_each(|kind| super::visit_kind::check_papers(kind, after))?;
         flow::check_flows_of_register(after, self)
     }
 

@@ -112,6 +112,12 @@ fn sample(kind: ResourceKind) -> Sample {
             user: None,
             sites: all,
         },
+        ResourceKind::VisitKind => Sample {
+            needs: &[PROFILE, DEVICE, AREA],
+            text: "{ kind: visit-kind, name: ward, team: nurse, opens: [ lobby ], heads: 2 }",
+            user: None,
+            sites: all,
+        },
         ResourceKind::Settings => Sample {
             needs: &["{ kind: site, name: hq }", flow!("{ set: { n: 1 } }")],
             text: "{ kind: settings, flow: test/user, site: hq, enabled: false }",

@@ -52,8 +52,10 @@ pub(super) fn active_grant(
     if credential.revoked_at.is_some() || state.has_revoked_ahead(&credential.id) {
         return Err(REVOKED);
     }
-    if pass_rule == Some(PassRule::LetOut) {
-        return Ok(GrantId::new("exit"));
+    match pass_rule {
+        Some(PassRule::LetOut) => return Ok(GrantId::new("exit")),
+        Some(PassRule::Refused(reason)) => return Err(reason),
+        _ => {}
     }
     if now < credential.valid_from {
         return Err("not-yet-valid");

@@ -124,8 +124,8 @@ fn terms(step: &Value, before: Terms) -> Result<Terms, String> {
         from: time("from", before.from)?,
         until: time("until", before.until)?,
         is_daily: step.get("daily").and_then(Value::as_bool).unwrap_or(before.is_daily),
-        room: step.get("room").and_then(Value::as_str).map(Arc::from).or(before.room),
+        room: step.get("room").and_then(Value::as_str).map(Arc::from).or_else(|| before.room.clone()),
         car: car.unwrap_or(before.car),
-        plate: before.plate,
+        ..before
     })
 }

@@ -265,7 +265,8 @@ pub(super) fn visit_digest(visit: &Visit) -> Arc<str> {
     let period = [visit.from, visit.until].map(|at| at.map(|at| at.millis().to_string()).unwrap_or_default());
     let daily = if visit.journey.as_ref().is_some_and(|journey| journey.is_daily) { "daily" } else { "" };
     let texts = [visit.visitor.company.as_deref(), visit.host.as_deref(), visit.room.as_deref()].map(Option::unwrap_or_default);
-    digest([&*visit.visitor.name, &period[0], &period[1], daily].into_iter().chain(texts))
+    let values = visit.journey.as_ref().map(|journey| &journey.values).filter(|values| !values.is_null()).map(Value::to_json);
+    digest([&*visit.visitor.name, &period[0], &period[1], daily].into_iter().chain(texts).chain(values.as_deref()))
 }
 
 fn holder_digest(holder: &str) -> Arc<str> {

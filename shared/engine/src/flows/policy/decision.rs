@@ -100,11 +100,8 @@ pub fn decide(policy: &Policy, facts: &Facts, state: &State, budget: &mut EntryB
 
 fn people_with_address_of_visitor<'a>(facts: &Facts, state: &'a State) -> Vec<&'a Person> {
     let is_for_visitor = facts.subject.holder.as_deref().is_some_and(|holder| find_person(state, holder).is_none());
-    if !is_for_visitor || !state.rules().binds_visitors_by_their_address() {
-        return Vec::new();
-    }
-    let address = state.visit_of_instance(&facts.instance).and_then(|(_, visit)| visit.visitor.email.clone());
-    address.map(|address| state.people.named(&address).collect()).unwrap_or_default()
+    let visit = state.visit_of_instance(&facts.instance).filter(|_| is_for_visitor);
+    visit.map(|(_, visit)| state.people_with_address_of(visit)).unwrap_or_default()
 }
 
 fn decide_for_holder(policy: &Policy, facts: &Facts, state: &State, budget: &mut EntryBudget) -> Decision {

@@ -129,7 +129,7 @@ table! {
         flows, settings, profiles, devices, areas, people, access_rules, badges, sites, organisation, roles, policies, connectors,
         connections, rotas;
     Mesh [Way::Copy(Subject::Declarations), Way::Copy(Subject::Lease)]: mesh_mirror;
-    Mesh [Way::Copy(Subject::Declarations)]: registers;
+    Mesh [Way::Copy(Subject::Declarations)]: registers, visit_kinds;
     Mesh [Way::Copy(Subject::Declarations)]: monitors;
     Mesh [Way::Copy(Subject::Erasures)]: erasures;
     // The building queues the whole visit after each change, and the mesh group queues requests.

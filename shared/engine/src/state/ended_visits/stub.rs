@@ -2,12 +2,14 @@
 //!
 //! A row is its length, then the fields in the order of [`Writer::stub`]. Numbers are LEB128, and 0 stands for a field that is absent.
 //! Snapshots have these bytes, so any change needs a new semantics version.
+//! The row of a visit with a declared kind begins with a 0, its kind and its values. No other row can, because every visitor has a name.
 
 use crate::state::journey::{IdCheck, Journey, Signature, VisitKind, Visitor};
 use crate::state::visit::{Visit, VisitState};
 use spalla_shared::id::{Actor, InstanceId, SiteId};
 use spalla_shared::names::{identity, name_key};
 use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
 use std::borrow::Cow;
 use std::sync::Arc;
 
@@ -78,10 +80,12 @@ pub(super) fn decode(batch: u64, bytes: &[u8], selects: impl Fn(u32, &[u8]) -> b
 /// The name comes first.
 pub(super) fn searched_texts(row: &[u8]) -> impl Iterator<Item = &str> {
     let mut reader = Reader::new(row);
-    IS_SEARCHED.into_iter().filter_map(move |is_searched| {
+    let values = reader.declared_kind().flatten().map(|(_, values)| values);
+    let texts = IS_SEARCHED.into_iter().filter_map(move |is_searched| {
         let text = reader.borrowed_text().flatten();
         if is_searched { text } else { None }
-    })
+    });
+    texts.chain(values)
 }
 
 #[derive(Default)]
@@ -94,6 +98,11 @@ struct Writer {
 impl Writer {
     fn stub(&mut self, Stub { id, visit, is_replaceable, .. }: &Stub) {
         let journey = visit.journey.as_deref();
+        if let Some((kind, values)) = journey.and_then(|journey| Some((journey.visit_kind.as_deref()?, &journey.values))) {
+            self.number(0);
+            self.text(Some(kind));
+            self.text(Some(&values.to_json()));
+        }
         self.visitor(&visit.visitor);
         self.text(visit.host.as_deref());
         self.text(visit.room.as_deref());
@@ -196,6 +205,7 @@ impl<'a> Reader<'a> {
     }
 
     fn stub(&mut self, batch: u64) -> Option<Stub> {
+        let declared_kind = self.declared_kind()?;
         let visitor = self.visitor()?;
         let host = self.text()?.map(Into::into);
         let room = self.text()?;
@@ -224,7 +234,17 @@ impl<'a> Reader<'a> {
             let name_key = name_key(&visit.visitor.name).into();
             visit.journey = Some(Box::new(self.journey(&id, code, name_key)?));
         }
+        if let Some((journey, (kind, values))) = visit.journey.as_deref_mut().zip(declared_kind) {
+            (journey.visit_kind, journey.values) = (Some(kind.into()), Value::from_json(values).ok()?);
+        }
         self.rest.is_empty().then_some(Stub { id, visit, is_replaceable, batch })
+    }
+
+    /// Its name, and the values as JSON.
+    fn declared_kind(&mut self) -> Option<Option<(&'a str, &'a str)>> {
+        let Some(rest) = self.rest.strip_prefix(&[0]) else { return Some(None) };
+        self.rest = rest;
+        Some(Some((self.borrowed_text()??, self.borrowed_text()??)))
     }
 
     fn visitor(&mut self) -> Option<Visitor> {

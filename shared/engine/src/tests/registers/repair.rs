@@ -164,11 +164,12 @@ fn a_check_that_is_not_ok_is_on_the_entry_and_stops_it_unless_the_flow_goes_on_b
 #[test]
 fn going_on_after_an_arrival_opens_no_gate_unasked() {
     let open = "open: { call: device.command, with: { target: hq/gate, command: open } }";
-    let opener = format!("document: {{ dsl: '1.0.3', namespace: test, name: opener, version: '1.0.0', metadata: {{ spalla/scope: site }} }}\ndo: [ {open} ]");
+    let opener = format!(
+        "document: {{ dsl: '1.0.3', namespace: test, name: opener, version: '1.0.0', metadata: {{ spalla/scope: site }} }}\ndo: [ {open} ]"
+    );
     let run = |waits: bool| format!("sub: {{ run: {{ workflow: {{ namespace: test, name: opener, version: latest }}, await: {waits} }} }}");
     let (jump, skipped) = ("jump: { set: { a: 1 }, then: open }", step("Skipped"));
-    let ways: [&[&str]; 5] =
-        [&[open], &[jump, &skipped, open], &["pause: { wait: { seconds: 1 } }", open], &[&run(true)], &[&run(false)]];
+    let ways: [&[&str]; 5] = [&[open], &[jump, &skipped, open], &["pause: { wait: { seconds: 1 } }", open], &[&run(true)], &[&run(false)]];
     for way in ways {
         let mut yard = yard_with(&[&opener], &[&[EXPECTED], way].concat());
         let id = yard.book("A 1", 0);
@@ -192,7 +193,11 @@ fn going_on_after_an_arrival_opens_no_gate_unasked() {
 }
 
 fn is_held(yard: &Harness) -> bool {
-    yard.state.instances.values().filter_map(|instance| instance.incident.as_ref()).any(|incident| incident.problem.kind.ends_with("/repeated"))
+    yard.state
+        .instances
+        .values()
+        .filter_map(|instance| instance.incident.as_ref())
+        .any(|incident| incident.problem.kind.ends_with("/repeated"))
 }
 
 #[test]

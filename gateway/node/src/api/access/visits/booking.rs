@@ -2,8 +2,8 @@
 
 use super::buildings::with_gateway;
 use super::input::{self, refusal};
-use super::proposals;
 use super::rights::{self, Rights};
+use super::{kinds, proposals};
 use crate::api::{App, Routes, propose_to};
 use crate::auth::Principal;
 use crate::visits::Reception;
@@ -21,6 +21,7 @@ use spalla_engine::visits::{entry, hours, recognition};
 use spalla_engine::{Accepted, Command};
 use spalla_shared::flow::plan::{Plan, Scope};
 use spalla_shared::id::{Actor, InstanceId, SiteId};
+use spalla_shared::resource::KindOfVisit;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
@@ -45,7 +46,7 @@ async fn create(app: App, principal: Principal, CreateVisit { body: new }: Creat
         let repeats = repeats.into_iter().map(|(from, until)| (derived_id(&format!("{id} {from}")), from, until)).collect();
         let invited = proposals::invite(&app, &site, VisitCommand::Invite { id, booking, repeats, by }).await;
         invited.map_err(|error| match error.code {
-            ErrorCode::Conflict => error.with_details(RefusedField::new("name", "already-invited")),
+            ErrorCode::Conflict if error.details.is_null() => error.with_details(RefusedField::new("name", "already-invited")),
             _ => error,
         })?
     };
@@ -72,10 +73,13 @@ pub(super) fn check(app: &App, principal: &Principal, site: &SiteId, new: &NewVi
     let may_start = may_receive(app, principal, &mesh, site)?;
     let reception = reception(&mesh, site, new.flow.as_deref())?;
     let visitor = input::visitor(&new.visitor)?;
+    let kind = kinds::chosen(&mesh, &reception, new.visit_kind.as_deref())?;
     let named = new.host.as_deref().filter(|host| !host.trim().is_empty()).or(principal.person().map(AsRef::as_ref));
-    let host = input::host(&mesh, named.unwrap_or_default(), |_| true);
+    let team = kind.and_then(KindOfVisit::host);
+    let is_in_team = team.as_ref().zip(principal.person()).is_some_and(|(team, person)| mesh.is_recipient(person, team, Some(site)));
+    let host = team.map_or_else(|| input::host(&mesh, named.unwrap_or_default(), |_| true), Ok);
     // A host must not find out by trying who else works here.
-    if !may_start && (new.check_in || host.as_ref().ok() != principal.person()) {
+    if !may_start && (new.check_in || !is_in_team && host.as_ref().ok() != principal.person()) {
         principal.require_in(app, &mesh, Verb::Start, &Place::Site(site.clone()))?;
     }
     let rules = local_time::of_site(&mesh, site).rules;
@@ -84,14 +88,22 @@ pub(super) fn check(app: &App, principal: &Principal, site: &SiteId, new: &NewVi
     let terms = Terms {
         is_daily: input::check_period(from, until, new.around_the_clock, &rules, now)?,
         room: room(&mesh, &reception, new.room.as_deref())?,
+        values: kinds::values(app, Some(site), kind, new.values.as_ref(), new.language.as_deref())?,
         ..with_car(Terms { from, until, ..Terms::default() }, new.car.as_ref())?
     };
     let repeats = new.repeat.as_ref().map_or(Ok(Vec::new()), |repeat| input::repeats(from, until, repeat, &rules))?;
     if !repeats.is_empty() && (new.check_in || !reception.has_journeys()) {
         return Err(refusal("every", "repeat-impossible", "only an invitation for a flow that calls `visit.open` can be repeated"));
     }
-    let kind = if new.check_in { VisitKind::WalkIn } else { VisitKind::Invited };
-    let booking = Booking { kind, visitor, host: Some(host?), note: input::note(new.note.as_deref())?, terms, ..Booking::default() };
+    let booking = Booking {
+        kind: if new.check_in { VisitKind::WalkIn } else { VisitKind::Invited },
+        visit_kind: kind.map(|kind| kind.name.clone()),
+        visitor,
+        host: Some(host?),
+        note: input::note(new.note.as_deref())?,
+        terms,
+        ..Booking::default()
+    };
     let booking = complete(&mesh, &reception, site, booking);
     Ok((reception, booking, repeats))
 }
@@ -135,7 +147,8 @@ pub(super) fn complete(mesh: &spalla_engine::State, reception: &Reception, site:
 pub(super) fn new_id(app: &App, by: &Actor, key: Option<&str>, booking: &Booking) -> InstanceId {
     let key = key.filter(|key| !key.is_empty()).map_or_else(|| rand::random::<u128>().to_string(), str::to_owned);
     let terms = Some(&booking.terms).filter(|_| booking.kind == VisitKind::Invited);
-    let mut id = derived_id(&json!([by, key, booking.site, booking.visitor, booking.host, terms]).to_string());
+    let of_kind = booking.visit_kind.as_ref().map(|kind| format!("{kind} {}", booking.terms.values.to_json())).unwrap_or_default();
+    let mut id = derived_id(&format!("{}{of_kind}", json!([by, key, booking.site, booking.visitor, booking.host, terms])));
     let register = app.visits();
     while register.find(&id).is_some_and(|visit| visit.state.has_ended()) {
         id = derived_id(id.as_str());
@@ -282,7 +295,11 @@ async fn change(app: App, principal: Principal, ChangeVisit { id, body: change }
             Some(room) => input::room(&Reception::of_visit(&mesh, &visit).map(|one| one.rooms(&mesh)).unwrap_or_default(), Some(room))?,
             None => before.room.clone(),
         };
-        let terms = Terms { from, until, is_daily, room, ..before };
+        let values = match &change.values {
+            Some(typed) => kinds::values(&app, visit.site.as_ref(), mesh.kind_of_visit(&visit), Some(typed), change.language.as_deref())?,
+            None => before.values.clone(),
+        };
+        let terms = Terms { from, until, is_daily, room, values, ..before };
         match (change.by_car, change.car) {
             (Some(false), _) => with_car(terms, None)?,
             (Some(true), None) if terms.car.is_none() => with_car(terms, Some(&NewCar::default()))?,

@@ -1,5 +1,6 @@
 //! What the form for a new visit offers.
 
+use super::kinds;
 use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
 use crate::visits::{Reception, building_view};
@@ -22,6 +23,7 @@ async fn list(app: App, principal: Principal, ListVisitBuildings { query }: List
         has_journeys: reception.has_journeys(),
         id_check: reception.id_check().into(),
         rooms: reception.rooms(&mesh),
+        kinds: reception.kinds(&mesh).into_iter().map(|kind| kinds::offered(&mesh, kind)).collect(),
     };
     let building = |site: &SiteId| VisitBuilding {
         building: building_view(&mesh, site, &app.config.organisation),

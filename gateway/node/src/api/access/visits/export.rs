@@ -2,20 +2,16 @@
 
 use super::rights::Rights;
 use super::{rows, selection, whole};
-use crate::api::{App, Routes, propose_to};
+use crate::api::table_file::{self, Table};
+use crate::api::{App, Routes};
 use crate::auth::Principal;
-use axum::http::header;
 use spalla_api::access::visits::export::ExportVisits;
-use spalla_api::access::visits::rows::VisitRow;
+use spalla_api::access::visits::rows::{VisitKindRow, VisitRow};
 use spalla_api::content::Raw;
 use spalla_api::{ApiError, Time};
 use spalla_engine::core::permission::Sites;
-use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
 use spalla_shared::verb::Verb;
-use spalla_systems::table_export::{Format, push_csv, workbook};
-
-/// Visits that are in memory with their steps at one time.
-const VISITS_AT_ONCE: usize = 250;
+use std::collections::BTreeSet;
 
 type Column = (&'static str, fn(&VisitRow) -> Option<String>);
 
@@ -54,46 +50,35 @@ pub fn routes() -> Routes {
 }
 
 async fn export(app: App, principal: Principal, ExportVisits { query }: ExportVisits) -> Result<Raw, ApiError> {
-    let format = query.format.as_deref().unwrap_or("csv");
-    let format = Format::parse(format).ok_or_else(|| ApiError::invalid(format!("invalid `format` `{format}`; use csv, json or xlsx")))?;
+    let format = table_file::format(query.format.as_deref())?;
     let allowed = [Verb::Export, Verb::Passes].map(|verb| principal.sites(&app.group.state().read(), verb));
     let rights = Rights::of(&app, &principal).limited_to(allowed.into_iter().fold(Sites::none(), Sites::or));
     let ids = selection::select(&app, &rights, query, None).await?.ids;
-    let entry = ClientAuditEntry {
-        client: principal.actor,
-        action: ClientAuditAction::AuditExported,
-        first_target: format!("{} visits", ids.len()).into(),
-        count: 1,
-    };
-    let record =
-        Command::AuditClients { node: app.config.node, entries: vec![entry], key: format!("{:032x}", rand::random::<u128>()).into() };
-    propose_to(&app.reachable_group(), record).await?;
+    table_file::record(&app, principal.actor, format!("{} visits", ids.len())).await?;
     let mut visits = Vec::new();
-    for ids in ids.chunks(VISITS_AT_ONCE) {
+    for ids in ids.chunks(whole::VISITS_AT_ONCE) {
         visits.extend(whole::read(&app, ids).await.iter().map(|found| rows::of_whole(&app, &rights, found)));
         tokio::task::yield_now().await;
     }
-    let file = tokio::task::spawn_blocking(move || write(format, &visits)).await;
-    let file = file.map_err(|error| ApiError::internal(error.to_string()))?.map_err(ApiError::internal)?;
-    let name = format!("attachment; filename=\"visits.{}\"", format.extension());
-    Ok(Raw::new(([(header::CONTENT_TYPE, format.content_type().to_owned()), (header::CONTENT_DISPOSITION, name)], file)))
+    table(&visits).file("visits", format, visits, |visit| visit).await
 }
 
-fn write(format: Format, visits: &[VisitRow]) -> Result<Vec<u8>, String> {
-    let (names, cells) = (COLUMNS.map(|(name, _)| name), |visit| COLUMNS.map(|(_, cell)| cell(visit).unwrap_or_default()));
-    match format {
-        Format::Json => serde_json::to_vec(visits).map_err(|error| error.to_string()),
-        Format::Xlsx => {
-            workbook("Visits", &names, names.len(), &visits.iter().map(cells).collect::<Vec<_>>()).map_err(|error| error.to_string())
-        }
-        Format::Csv => {
-            // Without this mark, Excel misreads every name with an accent.
-            let mut text = String::from('\u{feff}');
-            push_csv(&mut text, &names);
-            visits.iter().for_each(|visit| push_csv(&mut text, &cells(visit)));
-            Ok(text.into_bytes())
-        }
-    }
+/// If any visit has a declared kind, that and each title of a value get a column after the fixed ones.
+fn table(visits: &[VisitRow]) -> Table<VisitRow> {
+    let titles: BTreeSet<String> = visits.iter().filter_map(kind).flat_map(|kind| &kind.values).map(|value| value.title.clone()).collect();
+    let has_kinds = visits.iter().any(|visit| kind(visit).is_some());
+    let fixed = COLUMNS.iter().map(|(name, _)| *name).chain(has_kinds.then_some("Kind of visit")).map(str::to_owned);
+    let columns = fixed.chain(titles.iter().cloned()).map(|name| (name, false)).collect();
+    let cells = move |visit: &VisitRow| {
+        let text = |title: &String| Some(kind(visit)?.values.iter().find(|value| value.title == *title)?.text.clone());
+        let fixed = COLUMNS.iter().map(|(_, cell)| cell(visit)).chain(has_kinds.then(|| Some(kind(visit)?.title.clone())));
+        fixed.chain(titles.iter().map(text)).map(Option::unwrap_or_default).collect()
+    };
+    Table { sheet: "Visits", columns, cells: Box::new(cells) }
+}
+
+fn kind(visit: &VisitRow) -> Option<&VisitKindRow> {
+    visit.journey.as_ref()?.visit_kind.as_ref()
 }
 
 fn local(visit: &VisitRow, at: Option<Time>) -> Option<String> {

@@ -52,7 +52,9 @@ pub(super) fn view(app: &App, visit: &Visit) -> GuestView {
             .zip(visit.journey.as_deref())
             .is_some_and(|(reception, journey)| reception.keeps_out(&mesh, journey))
     };
-    let needs_reception = (blocked || is_pass_revoked || is_kept_out) && visit.arrived_at.is_some() && !visit.state.has_ended();
+    let has_obstacle = app.visits().obstacle(visit, now).is_some();
+    let needs_reception =
+        (blocked || is_pass_revoked || is_kept_out || has_obstacle) && visit.arrived_at.is_some() && !visit.state.has_ended();
     GuestView { pass, needs_reception, emergency: emergency(app, visit).map(Into::into), ..view }
 }
 

@@ -2,7 +2,7 @@
 
 use super::booking::{self, STAY_DEFAULT_MS};
 use super::input::{self, refusal};
-use super::{guests, kiosk_hosts, photos, proposals};
+use super::{guests, kinds, kiosk_hosts, photos, proposals};
 use crate::api::access::credentials;
 use crate::api::{App, Routes};
 use crate::auth::Principal;
@@ -40,6 +40,7 @@ async fn show(app: App, principal: Principal, _: ShowKiosk) -> Result<Data<Kiosk
         privacy_text: reception.privacy_text().map(str::to_owned),
         kept_days: mesh.visits_kept_days(),
         takes_photos: reception.asks_photo(),
+        kinds: reception.kinds(&mesh).into_iter().filter(|kind| kind.at_tablet).map(|kind| kinds::offered(&mesh, kind)).collect(),
     };
     Ok(Data { data })
 }
@@ -81,10 +82,21 @@ async fn register(app: App, principal: Principal, RegisterAtKiosk { body }: Regi
         let mesh = app.group.state().read();
         let reception = booking::reception(&mesh, &site, None)?;
         let visitor = input::visitor(&body.visitor)?;
-        let host = kiosk_hosts::chosen(&mesh, &reception, &site, &body)?;
-        let kind = if body.delivery { VisitKind::Delivery } else { VisitKind::WalkIn };
-        let terms = Terms { from: now, until: now.plus(STAY_DEFAULT_MS), ..Terms::default() };
-        let booking = booking::complete(&mesh, &reception, &site, Booking { kind, visitor, host: Some(host), terms, ..Booking::default() });
+        let kind = kinds::chosen(&mesh, &reception, body.visit_kind.as_deref())?;
+        if kind.is_some_and(|kind| !kind.at_tablet || body.delivery) {
+            return Err(refusal("visit_kind", "unknown-kind", "the tablet does not offer this kind of visit; ask reception"));
+        }
+        let host = kind.and_then(|kind| kind.host()).map_or_else(|| kiosk_hosts::chosen(&mesh, &reception, &site, &body), Ok)?;
+        let values = kinds::values(&app, Some(&site), kind, body.values.as_ref(), body.language.as_deref())?;
+        let booking = Booking {
+            kind: if body.delivery { VisitKind::Delivery } else { VisitKind::WalkIn },
+            visit_kind: kind.map(|kind| kind.name.clone()),
+            visitor,
+            host: Some(host),
+            terms: Terms { from: now, until: now.plus(STAY_DEFAULT_MS), values, ..Terms::default() },
+            ..Booking::default()
+        };
+        let booking = booking::complete(&mesh, &reception, &site, booking);
         (reception, booking)
     };
     let id = booking::new_id(&app, &principal.actor, body.key.as_deref(), &booking);

@@ -68,6 +68,7 @@ async fn show(app: App, principal: Principal, ShowVisit { id }: ShowVisit) -> Re
         is_pass_revoked,
         systems,
         other_visits: others.len(),
+        group_len: register.select_open(|_, other| selection::is_same_group(&visit, other).then_some(())).len(),
         is_cut_off,
         may_change: rights.changes(&visit),
         may_receive: rights.receives(&visit),

@@ -5,10 +5,12 @@ mod booking;
 mod buildings;
 mod documents;
 mod export;
+mod figures;
 mod guests;
 mod import;
 mod import_row;
 pub(crate) mod input;
+mod kinds;
 mod kiosk;
 mod kiosk_hosts;
 mod list;
@@ -29,6 +31,7 @@ pub fn routes() -> Routes {
         buildings::routes(),
         documents::routes(),
         export::routes(),
+        figures::routes(),
         guests::routes(),
         import::routes(),
         kiosk::routes(),

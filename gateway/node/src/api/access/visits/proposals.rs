@@ -73,7 +73,7 @@ pub async fn propose(
     id: Option<&InstanceId>,
     command: VisitCommand,
 ) -> Result<Data<VisitChanged>, ApiError> {
-    let (receipt, accepted) = propose_to(group, Command::Visit(Box::new(command))).await?;
+    let (receipt, accepted) = propose_to(group, Command::Visit(Box::new(command))).await.map_err(super::kinds::with_reason)?;
     let id = match (&accepted, id) {
         (Accepted::Visit { id }, _) | (_, Some(id)) => id.clone(),
         _ => return Err(ApiError::internal("the register did not name the visit")),

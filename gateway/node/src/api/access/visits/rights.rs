@@ -4,14 +4,18 @@ use crate::api::App;
 use crate::auth::Principal;
 use crate::visits::Register;
 use spalla_api::ApiError;
+use spalla_engine::State;
 use spalla_engine::core::permission::{Place, Sites};
 use spalla_engine::state::visit::Visit;
 use spalla_shared::id::{InstanceId, PersonId, SiteId};
 use spalla_shared::verb::Verb;
+use std::sync::Arc;
 
 #[derive(Clone)]
 pub struct Rights {
     person: Option<PersonId>,
+    /// For the teams of the person.
+    mesh: Option<Arc<State>>,
     view: Sites,
     start: Sites,
     invite: Sites,
@@ -29,12 +33,12 @@ impl Rights {
         let state = app.group.state().read();
         let [view, start, invite, watch_list] =
             [Verb::View, Verb::Start, Verb::Invite, Verb::Watchlist].map(|verb| principal.sites(&state, verb));
-        Self { person: principal.person().cloned(), view, start, invite, watch_list }
+        Self { person: principal.person().cloned(), mesh: Some(state), view, start, invite, watch_list }
     }
 
     /// Of somebody who only answers a question about a visit.
     pub fn none() -> Self {
-        Self { person: None, view: Sites::none(), start: Sites::none(), invite: Sites::none(), watch_list: Sites::none() }
+        Self { person: None, mesh: None, view: Sites::none(), start: Sites::none(), invite: Sites::none(), watch_list: Sites::none() }
     }
 
     /// Sees the visits of other buildings no longer.
@@ -47,7 +51,8 @@ impl Rights {
     }
 
     pub fn is_host(&self, visit: &Visit) -> bool {
-        self.person.is_some() && visit.host == self.person
+        let Some((person, mesh)) = self.person.as_ref().zip(self.mesh.as_ref()) else { return false };
+        visit.host.as_ref() == Some(person) || visit.team().is_some_and(|team| mesh.is_recipient(person, team, visit.site.as_ref()))
     }
 
     fn hosts(&self, visit: &Visit) -> bool {

@@ -1,5 +1,6 @@
 //! A visit in the responses of the API.
 
+use super::kinds;
 use super::rights::Rights;
 use super::whole::Found;
 use crate::api::App;
@@ -23,7 +24,9 @@ use std::sync::Arc;
 /// The visit of `instance` for somebody who answers a question about it.
 pub(in crate::api) fn for_question(app: &App, instance: &InstanceId) -> Option<VisitRow> {
     let (id, visit) = app.visits().of_instance(instance)?;
-    Some(row(app, &Rights::none(), &id, &visit))
+    let mut row = row(app, &Rights::none(), &id, &visit);
+    row.journey.iter_mut().for_each(|journey| journey.visit_kind = kinds::row(app, &app.group.state().read(), &visit, true));
+    Some(row)
 }
 
 pub(super) fn of_whole(app: &App, rights: &Rights, found: &Found) -> VisitRow {
@@ -60,7 +63,7 @@ fn row(app: &App, rights: &Rights, id: &InstanceId, visit: &Visit) -> VisitRow {
         host: visit.host.as_ref().map(|host| HostRow {
             id: host.to_string(),
             has_left: has_left(mesh, host),
-            name: mesh.known_name(host).map(str::to_owned),
+            name: (visit.team().is_some() || mesh.known_name(host).is_some()).then(|| mesh.person_name(host)),
         }),
         room: text(&visit.room),
         room_title: visit.room.as_ref().map(|room| mesh.place_title(room)),
@@ -77,6 +80,7 @@ fn row(app: &App, rights: &Rights, id: &InstanceId, visit: &Visit) -> VisitRow {
             pass_revoked: is_pass_revoked,
             asks_host: asks_host && !has_host_left(mesh, visit),
             can_resend_pass,
+            visit_kind: kinds::row(app, mesh, visit, rights.changes(visit)),
             ..row
         }),
         lacks_details: false,
@@ -151,6 +155,7 @@ fn journey_row(mesh: &State, rights: &Rights, visit: &Visit, journey: &Journey, 
         reminded_at: journey.last(StepKind::HostReminded).map(Time),
         can_resend_pass: false,
         has_entered: journey.has_entered(),
+        visit_kind: None,
     }
 }
 

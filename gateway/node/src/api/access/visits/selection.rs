@@ -4,7 +4,7 @@
 //! a search for a part of a text reads all stubs.
 
 use super::input;
-use super::rights::Rights;
+use super::rights::{self, Rights};
 use crate::api::App;
 use crate::api::pagination::{self, TimeKey};
 use crate::visits::parse_code;
@@ -44,17 +44,19 @@ fn select_now(app: &App, rights: &Rights, query: &VisitQuery, limit: Option<usiz
     let mut tally = Tally::new(query.state.as_deref().map(parse_states).transpose()?);
     let filter = Filter::new(&app.group.state().read(), query, now)?;
     let newest = query.returning.as_deref().map(|name| newest_of_visitors(app, rights, name));
+    let group = query.group.as_ref().map(|id| rights::visible(app, rights, &InstanceId::new(id))).transpose()?;
     let entry = |id: &InstanceId, visit: &Visit| {
         let is_selected = rights.sees(visit)
             && (!query.mine || rights.is_host(visit))
-            && filter.matches(visit)
+            && filter.matches(visit, rights.changes(visit))
+            && group.as_ref().is_none_or(|member| is_same_group(member, visit))
             && newest.as_ref().is_none_or(|newest| newest.contains(id));
         is_selected.then(|| (TimeKey { at: visit.start(), id: id.to_string() }, visit.state, irregularity(visit, now)))
     };
     let (recent, ended) = app.visits().select_recent(entry);
     tally.add(recent);
     let mut counted = Vec::new();
-    if let Some(stubs) = stubs_by_key(&ended, rights, &filter, newest.as_ref()) {
+    if let Some(stubs) = stubs_by_key(&ended, rights, &filter, newest.as_ref(), group.as_ref()) {
         tally.add(stubs.iter().filter_map(|stub| entry(&stub.id, &stub.visit)));
     } else {
         let as_plate = compact(filter.search.as_deref().unwrap_or_default());
@@ -105,13 +107,25 @@ fn select_now(app: &App, rights: &Rights, query: &VisitQuery, limit: Option<usiz
     Ok(Selection { ids, next, total: tally.total, totals })
 }
 
+/// People who are invited together, from a list or by a flow, have these in common.
+pub(super) fn is_same_group(one: &Visit, other: &Visit) -> bool {
+    (&one.site, &one.host, one.from) == (&other.site, &other.host, other.from)
+}
+
 /// The stubs that can be selected, if the query names something that all of them have.
-fn stubs_by_key(ended: &EndedVisits, rights: &Rights, filter: &Filter, newest: Option<&BTreeSet<InstanceId>>) -> Option<Vec<Stub>> {
+fn stubs_by_key(
+    ended: &EndedVisits,
+    rights: &Rights,
+    filter: &Filter,
+    newest: Option<&BTreeSet<InstanceId>>,
+    group: Option<&Visit>,
+) -> Option<Vec<Stub>> {
     let host = filter.query.mine.then(|| rights.person().map_or("", PersonId::as_str));
+    let of_group = group.map(|member| member.host.as_deref().unwrap_or_default());
     if ended.batches().all(|batch| filter.misses_all(&batch.summary)) {
         return Some(Vec::new());
     }
-    match filter.wanted_code.as_deref().or(filter.query.visitor.as_deref()).or(host) {
+    match filter.wanted_code.as_deref().or(filter.query.visitor.as_deref()).or(host).or(of_group) {
         Some(key) => Some(ended.find(&[key])),
         None => newest.map(|ids| ended.find(&Vec::from_iter(ids.iter().map(InstanceId::as_str)))),
     }
@@ -237,7 +251,8 @@ impl<'a> Filter<'a> {
         own.contains(search) || self.hosts.contains(text) || self.code.as_deref() == Some(text) || is_plate()
     }
 
-    fn matches(&self, visit: &Visit) -> bool {
+    /// `reads_values`: otherwise, a search would reveal a personal value.
+    fn matches(&self, visit: &Visit, reads_values: bool) -> bool {
         let Self { query, .. } = self;
         let visitor_id = visit.journey.as_ref().map(|journey| &*journey.visitor_id);
         let is_on_days = self.days.get(&visit.site).or_else(|| self.days.get(&None)).is_none_or(|(start, end)| {
@@ -250,7 +265,7 @@ impl<'a> Filter<'a> {
             && query.visitor.as_deref().is_none_or(|visitor| visitor_id == Some(visitor))
             && self.wanted_code.as_deref().is_none_or(|code| visit.journey.as_ref().is_some_and(|own| own.code.as_deref() == Some(code)))
             && is_on_days
-            && self.search.as_deref().is_none_or(|search| self.is_found(visit, search))
+            && self.search.as_deref().is_none_or(|search| self.is_found(visit, search) || reads_values && has_value(visit, search))
     }
 
     fn is_found(&self, visit: &Visit, search: &str) -> bool {
@@ -261,6 +276,11 @@ impl<'a> Filter<'a> {
             || visit.visitor.plate.as_ref().is_some_and(|plate| compact(plate).contains(&compact(search)))
             || self.code.is_some() && visit.journey.as_ref().is_some_and(|journey| journey.code.as_deref() == self.code.as_deref())
     }
+}
+
+fn has_value(visit: &Visit, search: &str) -> bool {
+    let values = visit.journey.as_ref().and_then(|journey| journey.values.as_object());
+    values.is_some_and(|values| values.values().any(|value| folded(&value.to_text()).contains(search)))
 }
 
 /// People write number plates with and without spaces.

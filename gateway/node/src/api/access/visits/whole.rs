@@ -6,6 +6,9 @@ use spalla_engine::state::visit::Visit;
 use spalla_shared::id::InstanceId;
 use std::collections::{BTreeMap, BTreeSet};
 
+/// Visits that are in memory with their steps at one time.
+pub const VISITS_AT_ONCE: usize = 250;
+
 pub struct Found {
     pub id: InstanceId,
     pub visit: Visit,
@@ -35,7 +38,10 @@ pub async fn read(app: &App, ids: &[InstanceId]) -> Vec<Found> {
             let lacks_details = whole.is_none() && visit.journey.is_some();
             // An erasure reaches the state before the history.
             let visit = match whole {
-                Some(whole) => Visit { visitor: visit.visitor, host: visit.host, ..whole },
+                Some(mut whole) => {
+                    whole.journey.iter_mut().zip(visit.journey).for_each(|(journey, stub)| journey.values = stub.values);
+                    Visit { visitor: visit.visitor, host: visit.host, ..whole }
+                }
                 None => visit,
             };
             found.insert(id.clone(), Found { id, visit, lacks_details });

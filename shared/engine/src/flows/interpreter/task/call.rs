@@ -3,6 +3,7 @@
 use crate::core::caller::CallOutcome;
 use crate::core::caller::Caller;
 use crate::core::trace::value_or_size;
+use crate::flows::interpreter::repair::Act;
 use crate::flows::interpreter::{Cursor, Interpreter, PAYLOAD_SIZE_MAX, Step, check_size};
 use crate::flows::policy::{self, Denial, Subject};
 use crate::flows::reach;
@@ -17,7 +18,6 @@ use spalla_shared::resource::policy::PolicyAction;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use spalla_shared::{json_pointer, uri_template};
-use crate::flows::interpreter::repair::Act;
 use std::sync::Arc;
 
 /// Timeout of an HTTP request if no enclosing task has one. The specification defines none, but every wait must be bounded.

@@ -35,7 +35,10 @@ fn journey(random: &mut StdRng, name: &str) -> Journey {
         let [title, version, hash, name] = [(); 4].map(|()| text(random));
         Signature { title, version, hash, name, at: time(random), is_on_paper: random.random() }
     };
+    let visit_kind = maybe(random, text);
     Journey {
+        values: visit_kind.as_ref().map_or(Value::Null, |_| Value::object([("bed", Value::String(text(random)))])),
+        visit_kind,
         flow: text(random),
         instance: maybe(random, text).map(InstanceId::new),
         reference: maybe(random, text),
