@@ -172,17 +172,27 @@ async fn whoever_may_not_see_an_entry_gets_nothing_of_it_by_its_run() {
     let api = &mesh.nodes[0].api;
     api.declare(PEOPLE).await;
     api.declare("{ kind: person, id: rita, roles: [ reception ] }").await;
-    api.declare(&process_of_the_manual().replace("owner: workshop", "owner: workshop\nviewers: [ host ]")).await;
+    let sub_flow = "
+document: { dsl: '1.0.3', namespace: mill, name: order, version: '1.0.0', metadata: { spalla/scope: site } }
+do: [ ask: { call: human.task, with: { to: 'role:workshop', title: '${ .fault }' } } ]";
+    api.declare(sub_flow).await;
+    let run = "do:\n  - order: { run: { workflow: { namespace: mill, name: order, version: latest }, await: false } }\n";
+    api.declare(&process_of_the_manual().replace("owner: workshop", "owner: workshop\nviewers: [ host ]").replace("do:\n", run)).await;
     let id = add(api, "repair", json!({ "machine": "Mill 2", "fault": "Secret rattle" })).await;
     until("its run is recorded", async || api.get(&format!("/instances/{id}/trace")).await.text.contains("Secret").then_some(())).await;
     let [hugo, rita] = [api.log_in("hugo").await, api.log_in("rita").await];
-    let work_items = format!("/work-items?instance={id}");
-    for path in [&format!("/entries/{id}"), &format!("/instances/{id}"), &format!("/instances/{id}/trace"), &work_items] {
-        assert!(api.get(path).await.text.contains("Secret"), "{path}");
-        assert!(!rita.get(path).await.text.contains("Secret"), "{path}");
+    let items = api.get("/work-items").await;
+    let runs: Vec<&str> = items.data().as_array().unwrap().iter().filter_map(|item| item["instance"].as_str()).collect();
+    assert_eq!(runs.len(), 2, "the run of the entry, and its sub-flow");
+    for run in runs {
+        let paths = [format!("/instances/{run}"), format!("/instances/{run}/trace"), format!("/work-items?instance={run}")];
+        for path in paths.iter().chain([&format!("/entries/{id}")]) {
+            assert!(api.get(path).await.text.contains("Secret"), "{path}");
+            assert!(!rita.get(path).await.text.contains("Secret"), "{path}");
+        }
+        assert_eq!(rita.post(&format!("/instances/{run}/cancel"), &json!({})).await.status, 403);
     }
     let cancel = format!("/instances/{id}/cancel");
-    assert_eq!(rita.post(&cancel, &json!({})).await.status, 403);
     assert_eq!(hugo.get("/registers/repair/export").await.status, 403);
 
     assert_eq!(api.post(&cancel, &json!({ "reason": "Scrapped" })).await.status, 200);

@@ -119,3 +119,27 @@ impl Declaration for KindOfVisit {
         mistakes
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::resource::read;
+
+    #[test]
+    fn a_kind_that_cannot_work_is_refused_at_its_key() {
+        let many =
+            |count: usize, item: &str| (0..count).map(|number| item.replace('#', &number.to_string())).collect::<Vec<_>>().join(", ");
+        for (keys, pointer) in [
+            ("fields: [ { name: face, type: photo } ]".to_owned(), "/fields/0"),
+            ("heads: 2, heads_per: bed, fields: [ { name: bed } ]".to_owned(), "/heads_per"),
+            ("heads_per: bed, fields: [ { name: bed, required: true } ]".to_owned(), "/heads"),
+            ("at_tablet: true, papers: [ reps/shot ]".to_owned(), "/at_tablet"),
+            (format!("fields: [ {} ]", many(21, "{ name: f# }")), "/fields"),
+            (format!("opens: [ {} ]", many(21, "a#")), "/opens"),
+            (format!("papers: [ {} ]", many(11, "r/f#")), "/papers"),
+            (format!("agreement_text: {}", "a".repeat(20_001)), "/agreement_text"),
+        ] {
+            let errors = read(&format!("{{ kind: visit-kind, name: ward, {keys} }}")).unwrap_err();
+            assert!(format!("{errors:?}").contains(&format!("{pointer}\"")), "{pointer}: {errors:?}");
+        }
+    }
+}

@@ -197,6 +197,7 @@ fn sentence(kind: GainKind, gain: &ChangeGain) -> String {
         GainKind::Unlocking => format!("{who} is unlocked for everybody at more times."),
         GainKind::Client => format!("The client {who} can report cards and exits in the name of devices."),
         GainKind::FlowSettings => format!("The flow {who} gives access, and these of its settings change: {what}."),
+        GainKind::VisitKind => format!("The kind of visit “{who}” is new, or its doors, hours or conditions change."),
         GainKind::Starters => format!("Others may start the flow {who}. Named for it: {what}."),
         GainKind::Policy => format!("The policy {who} is added, changed or deleted."),
         GainKind::LifeSafety => format!("The life-safety flow {who} changes, or what starts it. No policy stops such a flow."),
