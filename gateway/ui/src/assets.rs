@@ -61,6 +61,8 @@ fn public_type(path: &str) -> Option<&'static str> {
         "js" => Some("text/javascript; charset=utf-8"),
         "svg" => Some("image/svg+xml"),
         "png" => Some("image/png"),
+        // The builder translates the titles in ready flows.
+        "json" if path.starts_with("words/library.") && !path.contains("..") => Some("application/json"),
         "webmanifest" => Some("application/manifest+json"),
         _ => None,
     }

@@ -2,7 +2,7 @@
 
 use super::client::Client;
 use super::error::ApiRefusal;
-use super::{PageError, Ui, flow_editor, flow_runs, flow_text, settings};
+use super::{PageError, Ui, flow_editor, flow_runs, flow_text, settings, work_item_sketch};
 use axum::Router;
 use axum::response::Response;
 use axum::routing::get;
@@ -13,7 +13,7 @@ use spalla_api::flows::versions::{FlowQuery, FlowRow, ListFlows};
 use spalla_api::resources::library::{LibraryQuery, ListLibrary};
 
 pub fn routes() -> Router<Ui> {
-    Router::new().route("/flows", get(list)).merge(flow_editor::routes()).merge(flow_runs::routes())
+    Router::new().route("/flows", get(list)).merge(flow_editor::routes()).merge(flow_runs::routes()).merge(work_item_sketch::routes())
 }
 
 async fn list(client: Client) -> Result<Response, PageError> {

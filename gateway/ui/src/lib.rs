@@ -93,6 +93,7 @@ mod visit_journey;
 mod visit_mail;
 mod visits;
 mod watch_list;
+mod work_item_sketch;
 mod work_items;
 mod work_mail;
 mod work_roll_calls;

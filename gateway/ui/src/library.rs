@@ -120,9 +120,12 @@ struct Field<'a> {
 
 #[derive(Serialize)]
 struct FieldOption {
+    /// Of its control.
+    name: String,
     value: String,
     title: String,
     exists: bool,
+    is_chosen: bool,
 }
 
 /// `sent`: the fields of a form that was refused.
@@ -141,7 +144,7 @@ async fn form(
     let problem = refusal.filter(|_| !is_at_fields).map(|refusal| refusal.problem());
     let starters = view.starters.as_ref().map(|starters| {
         let chosen = sent.map_or_else(|| starters.own.clone(), |fields| values_of(fields, "starters"));
-        json!({ "options": options(&starters.choices, &chosen), "chosen": chosen, "shown": starters.own.join("\n") })
+        json!({ "options": options("starters", &starters.choices, &chosen), "chosen": chosen, "shown": starters.own.join("\n") })
     });
     let milestones =
         client.call_optional(ShowLibraryItem { name: view.flow.clone() }).await.map(|found| found.data.item.milestones).unwrap_or_default();
@@ -160,19 +163,22 @@ fn field<'a>(setting: &'a SettingView, sent: Option<&[(String, String)]>, proble
     if let Some(choices) = setting.choices.as_ref().filter(|_| setting.is_list && setting.source == SettingSource::Default) {
         shown.retain(|value| choices.iter().any(|choice| choice.value == *value));
     }
-    let chosen = sent.map_or_else(|| shown.clone(), |fields| values_of(fields, &format!("value.{}", setting.name)));
-    let options = setting.choices.as_deref().map(|choices| options(choices, &chosen));
+    let name = format!("value.{}", setting.name);
+    let chosen = sent.map_or_else(|| shown.clone(), |fields| values_of(fields, &name));
+    let options = setting.choices.as_deref().map(|choices| options(&name, choices, &chosen));
     let problem = problems.iter().find(|problem| problem.setting.as_ref() == Some(&setting.name));
     Field { setting: SettingView { choices: None, ..setting.clone() }, shown: shown.join("\n"), chosen, options, problem }
 }
 
 /// The choices as texts. A value that names nothing that exists stays a choice, so that saving the form does not change it.
-fn options(choices: &[SettingChoice], chosen: &[String]) -> Vec<FieldOption> {
-    let existing = |choice: &SettingChoice| FieldOption { value: texts(&choice.value).concat(), title: choice.title.clone(), exists: true };
-    let known: Vec<FieldOption> = choices.iter().map(existing).collect();
+fn options(name: &str, choices: &[SettingChoice], chosen: &[String]) -> Vec<FieldOption> {
+    let option = |value: String, title: &str, exists: bool| {
+        let is_chosen = chosen.contains(&value);
+        FieldOption { name: name.to_owned(), value, title: title.to_owned(), exists, is_chosen }
+    };
+    let known: Vec<FieldOption> = choices.iter().map(|choice| option(texts(&choice.value).concat(), &choice.title, true)).collect();
     let unknown = chosen.iter().filter(|value| known.iter().all(|known| known.value != **value));
-    let mut all: Vec<FieldOption> =
-        unknown.map(|value| FieldOption { value: value.clone(), title: String::new(), exists: false }).collect();
+    let mut all: Vec<FieldOption> = unknown.map(|value| option(value.clone(), "", false)).collect();
     all.extend(known);
     all
 }

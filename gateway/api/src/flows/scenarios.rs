@@ -51,7 +51,7 @@ pub struct RecordedScenario {
 pub struct ScenarioPoint {
     pub reference: String,
     pub name: String,
-    /// `fails`, `unknown`, `silent`, or `choose:` and a choice.
+    /// `fails`, `unknown`, `silent`, `not-ok`, or `choose:` and a choice.
     pub deviations: Vec<String>,
 }
 

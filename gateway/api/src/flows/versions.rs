@@ -142,6 +142,18 @@ pub struct ValidFlow {
     /// With `svg`, whose boxes have the reference of their task in `data-task`: the line of each task, by its reference.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub task_lines: BTreeMap<String, u32>,
+    /// Only if entries of its register are running, and the caller may deploy flows.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub running_entries: Option<RunningEntries>,
+}
+
+/// What a new version of a flow means for the entries of its register, in the buildings that this gateway has a replica of.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, ToSchema)]
+pub struct RunningEntries {
+    /// They take the version at their next stage.
+    pub count: usize,
+    /// Those of them that come to a new step.
+    pub before_new_step: usize,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

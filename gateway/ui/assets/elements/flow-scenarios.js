@@ -38,7 +38,7 @@ class FlowScenarios extends HTMLElement {
 
   /** @param {string} word */
   text(word, value = "") {
-    return (this.dataset[word] ?? word).replace("%", () => value);
+    return (this.getAttribute(`data-${word}`) ?? word).replace("%", () => value);
   }
 
   /**

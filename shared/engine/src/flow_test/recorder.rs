@@ -24,7 +24,7 @@ const TIMERS_MAX: usize = 8;
 /// Devices that are tried as the source of the event that starts a flow.
 const SOURCES_MAX: usize = 20;
 
-/// What goes differently, by the reference of a task: `fails`, `unknown`, `silent`, or `choose:` and a choice.
+/// What goes differently, by the reference of a task: `fails`, `unknown`, `silent`, `not-ok`, or `choose:` and a choice.
 pub type Deviations = BTreeMap<String, String>;
 
 #[derive(Clone, Debug)]
@@ -145,7 +145,8 @@ impl Recorder<'_> {
         let (name, reference) = calling_task(state, &item.owner)?;
         let choices = if let WorkItemKind::Approval { choices, .. } = &item.kind { choices.to_vec() } else { Vec::new() };
         let others = choices.iter().skip(1).map(|choice| format!("choose:{choice}"));
-        let deviations = others.chain(["silent".to_owned()]).collect();
+        let not_ok = (!item.checks().is_empty()).then(|| "not-ok".to_owned());
+        let deviations = others.chain(not_ok).chain(["silent".to_owned()]).collect();
         self.points.push(Point { reference: reference.to_string(), name: name.to_string(), deviations });
         let deviation = self.deviations.get(&*reference).map_or("", String::as_str);
         let has_voted = |id: &str| item.votes.iter().any(|vote| vote.by == Actor::user(id));
@@ -163,8 +164,9 @@ impl Recorder<'_> {
         if willing.answers.as_object().is_some() {
             step["complete"] = Json::from(&willing.answers);
         }
-        if !willing.checks.is_null() {
-            step["checks"] = Json::from(&willing.checks);
+        let checks = if deviation == "not-ok" { answers::first_not_ok(item) } else { willing.checks };
+        if !checks.is_null() {
+            step["checks"] = Json::from(&checks);
         }
         Some(json!({ "person": step }))
     }
@@ -388,6 +390,7 @@ do:
   - ask: { call: human.approval, with: { to: 'role:guard', question: 'Light?' } }
   - pause: { wait: PT10M }
   - switchOn: { call: device.command, with: { target: hq/lamp, command: turnOn } }
+  - look: { call: human.task, with: { to: 'role:guard', title: Look, checks: [ { text: It is on, photo: true }, It is clean ] } }
 ";
 
     fn recorded(deviations: &[(&str, &str)]) -> Recording {
@@ -406,7 +409,8 @@ do:
         let plain = recorded(&[]);
         assert!(plain.status == "completed" && plain.text.contains("- wait: PT10M"), "{}", plain.text);
         let points: Vec<String> = plain.points.iter().map(|point| format!("{} {}", point.name, point.deviations.join(" "))).collect();
-        assert_eq!(points, ["ask choose:reject silent", "switchOn fails silent"]);
+        assert_eq!(points, ["ask choose:reject silent", "switchOn fails silent", "look not-ok silent"]);
+        assert_eq!(recorded(&[("/do/3/look", "not-ok")]).status, "incident");
         assert_eq!(recorded(&[("/do/2/switchOn", "fails")]).status, "incident");
         assert_eq!(recorded(&[("/do/0/ask", "silent")]).status, "running");
         assert!(recorded(&[("/do/0/ask", "choose:reject")]).text.contains("choose: reject"));

@@ -88,6 +88,7 @@ async fn check(app: App, principal: Principal, CheckFlow { query, body: Yaml(tex
         let viewed = principal.sites(&state, Verb::View);
         DeclaredDevices::new(&state, |site| viewed.contains(Some(site)))
     };
+    let may_deploy = principal.decide(&app.group.state().read(), Verb::Flows, &Place::Everywhere).is_ok();
     let check = move || match flow::check(&text) {
         Ok(checked) => {
             let calls = flow::check_connection_calls(&checked.document, &checked.plan, &connections);
@@ -102,7 +103,9 @@ async fn check(app: App, principal: Principal, CheckFlow { query, body: Yaml(tex
             let svg = query.diagram.then(|| diagram::svg(&checked.plan, None));
             let document = query.document.then(|| (&checked.document).into());
             let task_lines = if query.diagram { task_lines(&text, &checked.plan) } else { BTreeMap::new() };
-            let valid = ValidFlow { flow: checked.plan.key.to_string(), hash: checked.hash.to_string(), document, svg, task_lines };
+            let running_entries = if may_deploy { crate::api::registers::count_running_entries(&app, &checked.plan) } else { None };
+            let hash = checked.hash.to_string();
+            let valid = ValidFlow { flow: checked.plan.key.to_string(), hash, document, svg, task_lines, running_entries };
             FlowCheck { ok: true, diagnostics, valid: Some(valid) }
         }
         Err(diagnostics) => FlowCheck { ok: false, diagnostics, valid: None },

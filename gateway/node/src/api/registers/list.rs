@@ -4,6 +4,7 @@ use super::rights::Seen;
 use super::selection;
 use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
+use spalla_api::flows::versions::RunningEntries;
 use spalla_api::registers::list::{ListRegisters, RegisterRow, ShowRegister, StageRow};
 use spalla_api::{ApiError, Page, Read};
 use spalla_shared::diagram::stages::Stage;
@@ -36,13 +37,18 @@ pub(super) fn stages(seen: &Seen) -> Vec<StageRow> {
 /// What new versions of flows mean for the entries that are running.
 pub fn running_entries(app: &App, plans: &[Plan]) -> Vec<String> {
     let finding = |plan: &Plan| {
-        let counts: Vec<(usize, usize)> =
-            app.local_groups().iter().map(|group| group.state().read().entries_before_new_steps(plan)).collect();
-        let (running, before) = counts.into_iter().fold((0, 0), |sum, count| (sum.0 + count.0, sum.1 + count.1));
-        let text = format!("flow {}: {running} running entries take it at their next stage; {before} of them come to a new step", plan.key);
-        (running > 0).then_some(text)
+        let RunningEntries { count, before_new_step: before } = count_running_entries(app, plan)?;
+        Some(format!("flow {}: {count} running entries take it at their next stage; {before} of them come to a new step", plan.key))
     };
-    plans.iter().filter(|plan| plan.process.is_some()).filter_map(finding).collect()
+    plans.iter().filter_map(finding).collect()
+}
+
+/// `None` if the flow has no register, or none of its entries is running.
+pub fn count_running_entries(app: &App, plan: &Plan) -> Option<RunningEntries> {
+    plan.process.as_ref()?;
+    let counts: Vec<(usize, usize)> = app.local_groups().iter().map(|group| group.state().read().entries_before_new_steps(plan)).collect();
+    let (count, before_new_step) = counts.into_iter().fold((0, 0), |sum, count| (sum.0 + count.0, sum.1 + count.1));
+    (count > 0).then_some(RunningEntries { count, before_new_step })
 }
 
 fn row(app: &App, principal: &Principal, seen: &Seen) -> Result<RegisterRow, ApiError> {

@@ -12,7 +12,7 @@ mod selection;
 
 use super::Routes;
 pub(super) use entries::sees_file;
-pub(super) use list::running_entries;
+pub(super) use list::{count_running_entries, running_entries};
 pub(super) use rights::sees_any;
 
 pub fn routes() -> Routes {

@@ -28,6 +28,7 @@ scenario-step-normal = gelingt
 scenario-step-fails = schlägt fehl
 scenario-step-silent = bleibt ohne Antwort
 scenario-step-unknown = hat einen unbekannten Ausgang
+scenario-step-not-ok = hat einen Prüfpunkt, der nicht in Ordnung ist
 scenario-end-completed = Der Ablauf läuft bis zum Ende durch.
 scenario-end-faulted = Der Ablauf endet mit einem Fehler.
 scenario-end-cancelled = Der Ablauf wird abgebrochen.

@@ -28,6 +28,7 @@ scenario-step-normal = goes well
 scenario-step-fails = fails
 scenario-step-silent = gets no answer
 scenario-step-unknown = has an unknown outcome
+scenario-step-not-ok = has a check that is not OK
 scenario-end-completed = The flow runs to its end.
 scenario-end-faulted = The flow ends with an error.
 scenario-end-cancelled = The flow is cancelled.

@@ -21,6 +21,19 @@ pub fn willing(item: &WorkItem) -> Answer {
     }
 }
 
+/// Answers to the lines of a work item, of which the first is not ok.
+pub fn first_not_ok(item: &WorkItem) -> Value {
+    let checks = item.checks();
+    let Some(first) = checks.first() else { return Value::Null };
+    let mut lines = vec![Value::from("ok"); checks.len()];
+    lines[0] = if first.needs_photo {
+        Value::object([("answer", Value::from("not-ok")), ("photo", value(&Field::new("photo", FieldType::Photo)))])
+    } else {
+        Value::from("not-ok")
+    };
+    Value::array(lines)
+}
+
 /// Days and times are near the default clock of a scenario, 2026-11-23T09:00:00Z.
 pub fn values(fields: &[Field]) -> Value {
     Value::object(fields.iter().map(|field| (&*field.name, value(field))))
