@@ -38,7 +38,8 @@ impl<'a> Target<'a> {
         let site = site.map_or_else(|| app.config.site.clone(), SiteId::new);
         if !seen.buildings_to_add(&app.group.state().read(), principal).contains(&site) {
             seen.require(app, principal, Right::Edit, &site)?;
-            let message = format!("no entry can be added at `{site}`: its flow is switched off there, or needs a permission that you lack");
+            let message =
+                format!("no entry can be added at `{site}`: its flow is off there, starts with an event, or needs another permission");
             return Err(ApiError::new(ErrorCode::Conflict, message));
         }
         let group = app.loaded_group(&GroupId::of_site(&site))?;

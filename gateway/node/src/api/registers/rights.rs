@@ -6,7 +6,7 @@ use crate::auth::Principal;
 use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::State;
 use spalla_engine::core::permission::Place;
-use spalla_shared::flow::plan::Plan;
+use spalla_shared::flow::plan::{Plan, Schedule};
 use spalla_shared::id::{RoleName, SiteId};
 use spalla_shared::resource::Register;
 use spalla_shared::verb::Verb;
@@ -64,11 +64,12 @@ impl Seen {
         self.sites.iter().all(|site| may_export(site) || has(mesh, principal, &self.register, Right::Edit, site))
     }
 
-    /// Where the caller can add an entry: as an editor, or because they may start its flow.
+    /// Where the caller can add an entry: as an editor, or because they may start its flow. A flow that an event starts takes the
+    /// values from that event, so no form or import adds its entries.
     pub fn buildings_to_add(&self, mesh: &State, principal: &Principal) -> Vec<SiteId> {
         let as_editor = self.sites.iter().filter(|site| has(mesh, principal, &self.register, Right::Edit, site));
         let Some(plan) = &self.plan else { return as_editor.cloned().collect() };
-        if !mesh.is_current_version(&plan.key) {
+        if !mesh.is_current_version(&plan.key) || matches!(plan.schedule, Some(Schedule::On(_))) {
             return Vec::new();
         }
         let needs_no_more = mesh.permission_to_start(plan) == Verb::Start;
