@@ -1,19 +1,17 @@
-# The tour of a guard at night: each checkpoint must report within 15 minutes after the previous one. Otherwise the guard is asked, and without
-# an answer within three minutes, somebody looks for them.
+# The tour of a guard: each checkpoint must report within 15 minutes after the previous one. Otherwise the guard is asked, and then the other
+# guards and the operators. Each tour is an entry of the register `guard-tour`, and none waits for an earlier one.
 document:
   dsl: '1.0.3'
   namespace: spalla
   name: guard-tour
-  version: '2.1.0'
+  version: '3.0.0'
   title: Guard tour
   summary: A guard walks from checkpoint to checkpoint, and help is sent if they do not answer.
   metadata:
     spalla/scope: site
+    spalla/register: guard-tour
     # After an outage, no one is to be searched for on a tour that was due hours ago.
     spalla/start-within: PT1H
-    spalla/singleton: '"tour"'
-    # A tag from an earlier tour does not count.
-    spalla/event-ttl: PT0S
     # A guard can also start a tour under Requests.
     spalla/input: {}
     spalla/settings:
@@ -27,112 +25,68 @@ document:
         operators: { order: 6, format: role, default: operator, title: Role of the operators }
 schedule:
   cron: ${ $settings.starts }
+input:
+  from: '{ due: (.due // $workflow.startedAt.iso8601), remarks, missing: ($settings.checkpoints | join(", ")) }'
 do:
-  - plan:
-      set: { missing: '${ $settings.checkpoints }', last: the start }
-      export: { as: . }
   - start:
-      try:
-        - askGuards:
-            metadata: { spalla/milestone: Start of the tour }
-            call: human.task
-            timeout: { after: { minutes: 20 } }
-            with:
-              to: ${ "role:" + $settings.guards }
-              title: Start the tour
-              checklist: [ radio and torch work, keys taken ]
-            output: { as: '{ guard: .by }' }
-      catch:
-        errors:
-          with: { type: https://serverlessworkflow.io/spec/1.0.0/errors/timeout }
-        do:
-          - noGuard:
-              set: { guard: null }
-      export: { as: '$context + .' }
-  - started:
-      switch:
-        - started: { when: .guard != null, then: checkpoint }
-        - noGuard: { then: findGuard }
-  - findGuard:
+      metadata: { spalla/milestone: { title: Waits for a guard, target: PT1H } }
       call: human.task
       with:
-        to: ${ "role:" + $settings.managers }
-        title: No guard has started the tour. Find out whether the guards are OK, and send a replacement.
-      output: { as: '{ outcome: "not started" }' }
-      then: end
-
-  - checkpoint:
-      try:
-        - tag:
-            metadata: { spalla/milestone: { title: Checkpoints, next: The guard walks to the next checkpoint. } }
-            listen:
-              to:
-                one:
-                  with: { type: spalla.device.checkpoint, subject: '${ IN($settings.checkpoints[]?) }' }
-              read: envelope
-            timeout: { after: { minutes: 15 } }
-            output: { as: '{ reached: .[0].subject }' }
-      catch:
-        errors:
-          with: { type: https://serverlessworkflow.io/spec/1.0.0/errors/timeout }
-        do:
-          - askIfWell:
-              try:
-                - ask:
-                    call: human.approval
-                    timeout: { after: { minutes: 3 } }
-                    with:
-                      to: ${ $context.guard }
-                      question: ${ "No checkpoint for 15 minutes, the last one was " + $context.last + ". Are you OK?" }
-                      choices: [ a checkpoint does not work, I need more time, I need help ]
-              catch:
-                errors:
-                  with: { type: https://serverlessworkflow.io/spec/1.0.0/errors/timeout }
-                do:
-                  - noAnswer:
-                      set: { choice: I need help }
-      export: { as: 'if .reached == null then $context else $context + { last: .reached, missing: ($context.missing - [.reached]) } end' }
-  - next:
-      switch:
-        - help: { when: .choice == "I need help", then: sendHelp }
-        - broken: { when: .choice == "a checkpoint does not work", then: repairCheckpoint }
-        - complete: { when: ($context.missing | length) == 0, then: complete }
-        - goOn: { then: checkpoint }
-  - complete:
-      metadata: { spalla/milestone: Tour complete }
-      set: { outcome: complete }
-      then: end
-  - repairCheckpoint:
-      metadata: { spalla/milestone: { title: Repair, optional: true } }
-      call: human.task
-      with:
-        to: ${ "role:" + $settings.facility_staff }
-        title: '${ "A checkpoint of the guard tour does not work. Not reached: " + ($context.missing | join(", ")) }'
-      output: { as: '{ outcome: "incomplete" }' }
-      then: end
-  - sendHelp:
+        to: ${ "duty:" + $settings.guards }
+        title: Start the tour
+        checks: [ radio and torch work, keys taken ]
+        continueIfNotOk: true
+        due: PT20M
+        escalate: [ '${ "duty:" + $settings.managers }' ]
+  - keepGuard: { call: entry.save-values, with: { values: { guard: '${ .by | ltrimstr("user:") }', findings: '${ .notOk | join(", ") }' } } }
+  - walk:
+      metadata: { spalla/milestone: { title: On the tour, next: The guard walks to the next checkpoint. } }
       fork:
+        compete: true
         branches:
-          - informOperators:
-              try:
-                - send:
-                    call: notify.send
+          - checkpoint:
+              do:
+                - tag:
+                    listen: { to: { one: { with: { type: spalla.device.checkpoint, subject: '${ IN($settings.checkpoints[]?) }' } } }, read: envelope }
+                - keepCheckpoint:
+                    call: entry.save-values
+                    with: { values: { last: '${ .[0].subject }', missing: '${ ($entry.missing | split(", ")) - [ .[0].subject ] | join(", ") }' } }
+          - silence:
+              do:
+                - quarter: { wait: PT15M }
+                - askIfWell:
+                    call: human.approval
                     with:
-                      to: ${ "role:" + $settings.operators }
-                      template: guard-needs-help
-                      data: '${ { guard: $context.guard, last: $context.last, text: ($context.guard + " needs help or does not answer. Last checkpoint: " + $context.last) } }'
-              catch:
-                do:
-                  - noteNotSent:
-                      call: audit.note
-                      with: { subject: '${ $context.guard }', text: the operators could not be notified that a guard needs help }
-          - look:
-              metadata: { spalla/milestone: { title: Search for the guard, optional: true } }
-              call: human.task
-              with:
-                to: ${ "role:" + $settings.guards }
-                title: ${ "Find " + $context.guard + ", who needs help or does not answer. The last checkpoint was " + $context.last }
-                checklist: [ do not go alone, emergency call made if necessary ]
-      output: { as: '{ outcome: "help was sent" }' }
+                      to: ${ "user:" + $entry.guard }
+                      question: ${ "No checkpoint for 15 minutes. Is \($entry.guard) OK? Call, or go and look." }
+                      show: [ last, missing ]
+                      choices: [ needs more time, a checkpoint does not work, needs help ]
+                      callAfter: PT1M
+                      due: PT3M
+                      escalate: [ '${ "role:" + $settings.guards }', '${ "role:" + $settings.operators }' ]
+                      escalateAfter: PT1M
+  - decide:
+      switch:
+        - help: { when: .choice == "needs help", then: sendHelp }
+        - broken: { when: .choice == "a checkpoint does not work", then: repair }
+        - unfinished: { when: $entry.missing != null, then: walk }
+  - complete: { call: entry.save-values, with: { values: { outcome: complete } }, then: end }
+  - repair:
+      metadata: { spalla/milestone: { title: Waits for the repair, target: P1D, optional: true } }
+      call: human.task
+      with: { to: '${ "role:" + $settings.facility_staff }', title: A checkpoint of the guard tour does not work., show: [ missing ] }
+  - incomplete: { call: entry.save-values, with: { values: { outcome: incomplete } }, then: end }
+  - sendHelp:
+      metadata: { spalla/milestone: { title: Search for the guard, optional: true } }
+      call: human.task
+      with:
+        to: ${ "duty:" + $settings.operators }
+        title: ${ "Find \($entry.guard), who needs help. Do not go alone, and make an emergency call if necessary." }
+        show: [ last, missing ]
+        callAfter: PT1M
+        # The other guards are added at once.
+        due: PT1S
+        escalate: [ '${ "role:" + $settings.guards }' ]
+  - helped: { call: entry.save-values, with: { values: { outcome: help was sent } } }
 output:
-  as: '{ guard: $context.guard, outcome: .outcome, missing: $context.missing }'
+  as: '$entry | { guard: "user:\(.guard)", outcome, missing: (.missing // "" | split(", ")) }'
