@@ -1,11 +1,11 @@
 # Tests of the flow `maintenance`.
 scenario: An operator starts it by hand, with the event as input
 given:
-  resources: [ ../flows/maintenance.yaml, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/maintenance.yaml, ../registers, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  responses: [ { function: device.read, response: { value: 1.2, quality: live } } ]
 when:
   - start: { flow: maintenance, input: [ { type: spalla.changed.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } } ] }
-  - person: { who: emil@example.com, complete: { result: repaired } }
-  - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 1.2 } }
+  - person: { who: emil@example.com, checks: [ ok, ok, ok ], complete: { result: repaired } }
   - wait: PT30M
 expect:
   status: completed
@@ -14,97 +14,114 @@ expect:
 ---
 scenario: The machine is repaired, and the sensor confirms it
 given:
-  resources: [ ../flows/maintenance.yaml, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/maintenance.yaml, ../registers, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  responses: [ { function: device.read, response: { value: 1.2, quality: live } } ]
 when:
   - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
   - wait: PT10M
-  - expect: { workItems: [ { to: 'role:engineer', text: 'Vibration of 9.5 mm/s at plant/pump-1. Check the machine.' } ] }
-  - person: { who: emil@example.com, complete: { result: repaired } }
-  - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 1.2 } }
+  - expect: { workItems: [ { to: 'duty:engineer', text: 'Vibration of 9.5 mm/s at plant/pump-1. Check the machine.' } ] }
+  - person: { who: emil@example.com, checks: [ ok, ok, ok ], complete: { result: repaired } }
   - wait: PT30M
 expect:
   status: completed
   output: { outcome: repaired, ticket: '7' }
   called: [ { function: tickets.create, with: { title: 'plant/pump-1 vibrates too much: 9.5 mm/s' } }, { function: tickets.close, with: { id: '7' } } ]
-  released: true
 ---
-scenario: 'The ticketing system has no connection: the repair does not wait for it'
+scenario: 'The ticketing system refuses: the repair does not wait for it, and the entry has the reason'
 given:
-  resources: [ ../flows/maintenance.yaml, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
-  responses: [ { function: tickets.create, error: communication } ]
+  resources: [ ../flows/maintenance.yaml, ../registers, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  responses: [ { function: device.read, response: { value: 1.2, quality: live } }, { function: tickets.create, error: communication } ]
 when:
   - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
   - wait: PT10M
-  - person: { who: emil@example.com, complete: { result: repaired } }
-  - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 1.2 } }
+  - person: { who: emil@example.com, checks: [ ok, ok, ok ], complete: { result: repaired } }
   - wait: PT30M
 expect:
   status: completed
   output: { outcome: repaired, ticket: null }
+  entry: { values: { ticketFailure: '${ length > 0 }' } }
 ---
-scenario: 'The ticketing system does not respond: the repair starts a minute later, and the ticket is closed by hand'
+scenario: 'The ticket cannot be closed: the engineers are asked to do that'
 given:
-  resources: [ ../flows/maintenance.yaml, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
-  responses: [ { function: tickets.create, response: { id: '12' }, after: PT50S }, { function: tickets.close, never: true } ]
+  resources: [ ../flows/maintenance.yaml, ../registers, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  responses: [ { function: device.read, response: { value: 1.2, quality: live } }, { function: tickets.close, never: true } ]
 when:
   - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
-  - wait: PT11M
-  - person: { who: emil@example.com, complete: { result: repaired } }
-  - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 1.2 } }
-  - wait: PT13H
-  - expect: { workItems: [ { to: 'role:engineer', text: Close the ticket 12 by hand. plant/pump-1 is repaired. } ] }
-  - person: { who: emil@example.com, complete: {} }
+  - wait: PT10M
+  - person: { who: emil@example.com, checks: [ ok, ok, ok ], complete: { result: repaired } }
+  - wait: PT30M
+  - wait: PT10M
 expect:
   status: completed
+  called: [ { function: notify.send, with: { to: 'role:engineer', data: { text: Close the ticket 7 by hand. plant/pump-1 is repaired. } } } ]
 ---
-scenario: A short vibration starts nothing, a long one does
+scenario: A short vibration starts nothing, a long one does, and one more during its repair starts no second
 given:
-  resources: [ ../flows/maintenance.yaml, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/maintenance.yaml, ../registers, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
   - wait: PT5M
   - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 2 } }
   - wait: PT1H
   - expect: { running: 0 }
-  - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 8 } }
+  - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
+  - wait: PT10M
+  - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 2 } }
+  - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
   - wait: PT10M
 expect:
   running: 1
 ---
 scenario: 'A part is missing: the repair continues when it is here'
 given:
-  resources: [ ../flows/maintenance.yaml, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/maintenance.yaml, ../registers, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
   - wait: PT10M
-  - person: { who: emil@example.com, complete: { result: needs a part } }
+  - person: { who: emil@example.com, checks: [ ok, not-ok, not-applicable ], complete: { result: needs a part, part: Bearing 6204 } }
   - person: { who: sam@example.com, complete: {} }
 expect:
-  at: [ askEngineer ]
+  at: [ repair ]
+  entry: { stages: [ Waits for the repair, Waits for a part, Waits for the repair ] }
 ---
-scenario: 'Three repairs do not help, or the sensor is silent: the manager decides'
+scenario: 'The repairs do not help: the manager decides each time'
 given:
-  resources: [ ../flows/maintenance.yaml, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/maintenance.yaml, ../registers, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  responses: [ { function: device.read, response: { value: 6, quality: live } } ]
 when:
   - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
   - wait: PT10M
-  - person: { who: emil@example.com, complete: { result: repaired } }
-  - wait: PT2H
-  - person: { who: emil@example.com, complete: { result: repaired } }
-  - wait: PT2H
-  - person: { who: emil@example.com, complete: { result: repaired } }
-  - wait: PT2H
+  - person: { who: emil@example.com, checks: [ ok, ok, ok ], complete: { result: repaired } }
+  - wait: PT30M
+  - person: { who: max@example.com, choose: try again }
+  - person: { who: emil@example.com, checks: [ ok, ok, ok ], complete: { result: repaired } }
+  - wait: PT30M
   - person: { who: max@example.com, choose: take it out of service }
 expect:
   status: completed
   output: { outcome: out of service }
+  notCalled: [ { function: tickets.close } ]
 ---
-scenario: 'No engineer answers: the manager lets them try again'
+scenario: 'The sensor is silent: the flow stops, and going on without a reading confirms nothing'
 given:
-  resources: [ ../flows/maintenance.yaml, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/maintenance.yaml, ../registers, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  responses: [ { function: device.read, error: stale } ]
 when:
   - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
-  - wait: PT4H10M
-  - person: { who: max@example.com, choose: try again }
+  - wait: PT10M
+  - person: { who: emil@example.com, checks: [ ok, ok, ok ], complete: { result: repaired } }
+  - wait: PT30M
+  - expect: { status: incident }
+  - entry: { action: go-on }
 expect:
-  at: [ askEngineer ]
+  at: [ askManager ]
+---
+scenario: 'No engineer answers: the managers are added'
+given:
+  resources: [ ../flows/maintenance.yaml, ../registers, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+when:
+  - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
+  - wait: PT10M
+  - wait: PT4H1M
+expect:
+  workItems: [ { to: 'duty:engineer', overdue: true, added: [ 'role:facility-manager' ] } ]
