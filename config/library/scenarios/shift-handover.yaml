@@ -1,77 +1,64 @@
 # Tests of the flow `shift-handover`.
 scenario: One guard hands over and another takes over
 given:
-  resources: [ ../flows/shift-handover.yaml, ../settings/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/shift-handover.yaml, ../registers, ../settings/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   site: hq
 when:
   - start: { flow: shift-handover }
-  - person: { who: gus@example.com, complete: { complete: true, open: The lift is out of order } }
-  - expect: { workItems: [ { to: 'role:guard', text: 'Take over the shift? Keys and radios are complete. Open: The lift is out of order' } ] }
+  - person: { who: gus@example.com, checks: [ ok, ok, ok, ok ], complete: { complete: true, open: The lift is out of order } }
   - person: { who: gil@example.com, choose: take over }
 expect:
   status: completed
-  output: { from: 'user:gus@example.com', to: 'user:gil@example.com' }
-  called: [ { function: sheet.appendRow, with: { workbook: shift-log } } ]
+  output: { from: 'user:gus@example.com', to: 'user:gil@example.com', open: The lift is out of order }
 ---
-scenario: The next shift asks a question first
+scenario: A key is missing, and the next shift asks a question first
 given:
-  resources: [ ../flows/shift-handover.yaml, ../settings/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/shift-handover.yaml, ../registers, ../settings/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   site: hq
 when:
   - start: { flow: shift-handover }
-  - person: { who: gus@example.com, complete: { complete: true, open: The lift is out of order } }
+  - person: { who: gus@example.com, checks: [ not-ok, ok, ok, ok ], complete: { complete: false } }
   - person: { who: gil@example.com, choose: ask a question }
-  - person: { who: gus@example.com, complete: { answer: The service is ordered } }
+  - person: { who: gus@example.com, complete: { answer: The cleaners have it } }
   - person: { who: gil@example.com, choose: take over }
 expect:
   status: completed
-  output: { open: The lift is out of order; The service is ordered }
+  entry: { values: { findings: keys counted, complete: false, answer: The cleaners have it } }
 ---
-scenario: No one answers the question
+scenario: 'No one answers the question: the next shift can close it and take over'
 given:
-  resources: [ ../flows/shift-handover.yaml, ../settings/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/shift-handover.yaml, ../registers, ../settings/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   site: hq
 when:
   - start: { flow: shift-handover }
-  - person: { who: gus@example.com, complete: { complete: true, open: The lift is out of order } }
+  - person: { who: gus@example.com, checks: [ ok, ok, ok, ok ], complete: { complete: true, open: The lift is out of order } }
   - person: { who: gil@example.com, choose: ask a question }
-  - wait: PT15M
+  - wait: PT16M
+  - person: { who: gil@example.com, complete: { answer: He has left } }
 expect:
-  at: [ askIncoming ]
+  at: [ takeOver ]
 ---
-scenario: 'No one takes over: the last shift stays until the manager has found somebody'
+scenario: 'The same guard cannot take over, and no other does: the manager is added'
 given:
-  resources: [ ../flows/shift-handover.yaml, ../settings/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/shift-handover.yaml, ../registers, ../settings/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   site: hq
 when:
   - start: { flow: shift-handover }
-  - person: { who: gus@example.com, complete: { complete: true, open: The lift is out of order } }
-  - wait: PT30M
-  - person: { who: max@example.com, complete: {} }
+  - person: { who: gus@example.com, checks: [ ok, ok, ok, ok ], complete: { complete: true, open: The lift is out of order } }
+  - person: { who: gus@example.com, choose: take over, rejected: forbidden }
+  - wait: PT31M
+  - person: { who: max@example.com, choose: take over }
 expect:
   status: completed
   output: { to: 'user:max@example.com' }
 ---
-scenario: 'The same guard takes over: the manager is asked'
+scenario: 'The last shift writes nothing: the manager is added, and the next handover starts all the same'
 given:
-  resources: [ ../flows/shift-handover.yaml, ../settings/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/shift-handover.yaml, ../registers, ../settings/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   site: hq
 when:
-  - start: { flow: shift-handover }
-  - person: { who: gus@example.com, complete: { complete: true, open: The lift is out of order } }
-  - person: { who: gus@example.com, choose: take over }
+  - wait: PT4H16M
+  - expect: { workItems: [ { to: 'duty:guard', overdue: true, added: [ 'duty:facility-manager' ] } ] }
+  - wait: PT8H
 expect:
-  workItems: [ { to: 'role:facility-manager' } ]
----
-scenario: The last shift writes nothing, and the workbook cannot be written
-given:
-  resources: [ ../flows/shift-handover.yaml, ../settings/shift-handover.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
-  site: hq
-  responses: [ { function: sheet.appendRow, error: configuration } ]
-when:
-  - start: { flow: shift-handover }
-  - wait: PT30M
-  - person: { who: gil@example.com, choose: take over }
-expect:
-  status: completed
-  output: { from: null, complete: false }
+  running: 2
