@@ -1,18 +1,18 @@
-# A car at the entrance of the car park: the camera reads its number plate, and the barrier opens if there is a permit and a free spot. The
-# workbook `parking-permits` has the columns plate and holder. The flow `vehicle-exit` lets every car out.
+# A car at the entrance of the car park: the camera reads its number plate, and the barrier opens if the register `parking-permit` has it and a
+# spot is free. No step before the opening may wait long or stop, because the barrier would then open later, for another car.
+# The flow `vehicle-exit` lets every car out.
 document:
   dsl: '1.0.3'
   namespace: spalla
   name: parking
-  version: '2.1.0'
+  version: '3.0.0'
   title: Car at the entrance of the car park
   summary: The barrier of the car park opens for cars with a permit while there is a free spot.
   metadata:
     spalla/scope: site
-    spalla/business-key: ${ .[0].data.plate }
-    spalla/singleton: ${ .[0].data.plate }
-    # Cameras report the same car several times.
-    spalla/event-ttl: PT0S
+    spalla/register: parking
+    # Cameras report the same car several times, and in several spellings.
+    spalla/singleton: ${ .plate | ascii_upcase | gsub("[ -]"; "") }
     spalla/settings:
       required: [ entry_camera, exit_camera, entry_barrier, spots, reception, guards ]
       properties:
@@ -26,107 +26,56 @@ schedule:
   on:
     one:
       with: { type: spalla.device.plate-seen, subject: '${ $settings.entry_camera }' }
+input:
+  from: '.[0].data | { plate }'
 do:
-  - remember:
-      set: '${ { plate: $workflow.input[0].data.plate } }'
-      export: { as: . }
   - findPermit:
-      metadata: { spalla/milestone: { title: Permit, expect: { choice: let in } } }
+      metadata: { spalla/milestone: At the barrier }
       try:
-        - inWorkbook:
-            call: sheet.findRow
-            with: { workbook: parking-permits, where: '${ { plate: $context.plate } }', columns: [ holder ] }
-            output: { as: '{ choice: (if . == null then "unknown" else "let in" end) }' }
+        - find: { call: entry.find-one, with: { register: parking-permit, where: { plate: '${ $entry.plate }' } } }
+        - keepHolder: { call: entry.save-values, with: { values: { holder: '${ .values.holder }' } }, output: { as: $input } }
       catch:
         do:
-          - noWorkbook:
-              set: { choice: unknown }
+          - notFound: { call: audit.note, with: { subject: '${ $workflow.id }', text: '${ "no permit could be looked up: " + $error.title }' } }
   - hasPermit:
       switch:
-        - permit: { when: .choice == "let in", then: findSpot }
-        - unknown: { then: askReception }
-  # A visitor, a new car, or a plate that the camera has misread.
+        - permit: { when: .found == true, then: findSpot }
   - askReception:
       try:
         - ask:
-            metadata: { spalla/milestone: { title: Permit, expect: { choice: let in } } }
             call: human.approval
-            timeout: { after: { minutes: 3 } }
+            timeout: { after: PT3M }
             with:
-              to: ${ "role:" + $settings.reception }
-              question: ${ "There is no permit for " + $context.plate + ", which waits at the car park. Ask the driver." }
+              to: ${ "duty:" + $settings.reception }
+              question: ${ "There is no permit for \($entry.plate), which waits at the car park. Ask the driver." }
               choices: [ let in, refuse ]
       catch:
-        errors:
-          with: { type: https://serverlessworkflow.io/spec/1.0.0/errors/timeout }
         do:
-          - noAnswer:
-              set: { choice: no answer }
-  - decide:
-      switch:
-        - admitted: { when: .choice == "let in", then: findSpot }
-        - refused: { then: refused }
-  - refused:
-      set: { outcome: refused }
-      then: end
+          - noAnswer: { call: audit.note, with: { subject: '${ $workflow.id }', text: '${ "reception has not decided: " + $error.title }' } }
+  - refused: { if: .choice != "let in", call: entry.save-values, with: { values: { outcome: refused } }, then: end }
   - findSpot:
+      if: $entry.spot == null
       try:
-        - allocate:
-            metadata: { spalla/milestone: Parking space }
-            call: resource.allocate
-            # A pool that all buildings share does not answer while this one is cut off.
-            timeout: { after: { seconds: 10 } }
-            with: { pool: '${ $settings.spots }', queue: none }
-            output: { as: '{ spot: .unit }' }
+        # A pool that all buildings share does not answer while this one is cut off.
+        - allocate: { call: resource.allocate, timeout: { after: PT10S }, with: { pool: '${ $settings.spots }', queue: none } }
+        - keepSpot: { call: entry.save-values, with: { values: { spot: '${ .unit }' } }, output: { as: $input } }
       catch:
         do:
-          - full:
-              set: { spot: null }
-      export: { as: '$context + .' }
-  - isFree:
-      switch:
-        - free: { when: .spot != null, then: openBarrier }
-        - full: { then: carParkFull }
-  - carParkFull:
-      try:
-        - tellReception:
-            call: notify.send
-            with:
-              to: ${ "role:" + $settings.reception }
-              template: car-park-full
-              data: '${ { plate: $context.plate, text: ("The car park is full. " + $context.plate + " waits at the barrier.") } }'
-      catch:
-        do:
-          - noteNotSent:
-              call: audit.note
-              with: { subject: '${ $context.plate }', text: 'the car park is full, and reception could not be notified' }
-      output: { as: '{ outcome: "full" }' }
-      then: end
-
-  # An opening is never repeated: after a failure, a guard looks and opens by hand.
-  - openBarrier:
-      try:
-        - open:
-            metadata: { spalla/milestone: Barrier }
-            call: device.command
-            with: { target: '${ $settings.entry_barrier }', command: open, ack: { within: PT5S } }
-      catch:
-        do:
-          - openByHand:
+          - full: { call: entry.save-values, with: { values: { outcome: full } } }
+          - tellReception:
               try:
-                - askGuard:
-                    call: human.task
-                    timeout: { after: { minutes: 15 } }
+                - send:
+                    call: notify.send
                     with:
-                      to: ${ "role:" + $settings.guards }
-                      title: ${ "The barrier of the car park does not open for " + $context.plate + ". Open it by hand." }
+                      to: ${ "duty:" + $settings.reception }
+                      template: car-park-full
+                      data: { text: '${ "\($entry.plate) waits at the barrier, and gets no spot: \($error.detail // "")" }' }
               catch:
                 do:
-                  - noGuard:
-                      call: audit.note
-                      with: { subject: '${ $context.plate }', text: no guard confirmed that the barrier was opened by hand }
+                  - notSent: { call: audit.note, with: { subject: '${ $workflow.id }', text: reception does not know that a car gets no spot } }
+              then: end
   - parked:
-      metadata: { spalla/milestone: { title: Exit, next: The car is parked. } }
+      metadata: { spalla/milestone: { title: Parked, target: P3D, next: The car is parked. } }
       fork:
         compete: true
         branches:
@@ -135,37 +84,42 @@ do:
                 to:
                   one:
                     with: { type: spalla.device.plate-seen, subject: '${ $settings.exit_camera }' }
-                    correlate: { plate: { from: .data.plate, expect: $context.plate } }
-              output: { as: '{ next: "left" }' }
+                    correlate: &same { plate: { from: '.data.plate | ascii_upcase | gsub("[ -]"; "")', expect: '$entry.plate | ascii_upcase | gsub("[ -]"; "")' } }
+              output: { as: '{ choice: "it has left" }' }
           # The camera at the exit has missed the car, and now it comes again.
           - comesAgain:
               do:
-                - notTheSameArrival:
-                    wait: { minutes: 10 }
+                - notTheSameArrival: { wait: PT10M }
                 - atEntrance:
-                    listen:
-                      to:
-                        one:
-                          with: { type: spalla.device.plate-seen, subject: '${ $settings.entry_camera }' }
-                          correlate: { plate: { from: .data.plate, expect: $context.plate } }
-                    output: { as: '{ next: "open" }' }
-          - longStay:
+                    listen: { to: { one: { with: { type: spalla.device.plate-seen, subject: '${ $settings.entry_camera }' }, correlate: *same } } }
+                    output: { as: '{ choice: "it comes again" }' }
+          - stays:
               do:
-                - threeDays:
-                    wait: { days: 3 }
+                - openBarrier:
+                    try:
+                      - open: { call: device.command, with: { target: '${ $settings.entry_barrier }', command: open, ack: { within: PT5S } } }
+                    catch:
+                      do:
+                        - openByHand:
+                            call: human.task
+                            with:
+                              to: ${ "duty:" + $settings.guards }
+                              title: ${ "The barrier of the car park does not open for \($entry.plate). Open it by hand." }
+                              due: PT5M
+                              escalate: [ '${ "duty:" + $settings.reception }' ]
+                - threeDays: { wait: P3D }
                 - look:
                     call: human.approval
                     with:
-                      to: ${ "role:" + $settings.guards }
-                      question: ${ $context.plate + " has been on spot " + $context.spot + " for three days. Is it still there?" }
+                      to: ${ "duty:" + $settings.guards }
+                      question: ${ "\($entry.plate) has been on spot \($entry.spot) for three days. Is it still there?" }
                       choices: [ it has left, it may stay ]
-                    output: { as: '{ next: (if .choice == "it may stay" then "stay" else "left" end) }' }
-  - next:
+                - mayStay:
+                    switch:
+                      - longer: { when: .choice == "it may stay", then: threeDays }
+  - decide:
       switch:
-        - again: { when: .next == "open", then: openBarrier }
-        - stays: { when: .next == "stay", then: parked }
-        - left: { then: left }
-  - left:
-      set: { outcome: left }
+        - again: { when: .choice == "it comes again", then: findPermit }
+  - left: { call: entry.save-values, with: { values: { outcome: left } } }
 output:
-  as: '{ plate: $context.plate, outcome: .outcome }'
+  as: '$entry | { plate, outcome }'
