@@ -1,16 +1,17 @@
-# Working time from the doors: a row for each stay in the workbook `attendance`. Starts when an employee whose card is declared (`cards` of the
-# person) comes in. If the exit was not recorded, the employee is asked; after 14 hours, a guard looks first.
+# Working time from the doors: each stay is an entry of the register `attendance`. It starts when an employee whose card is declared comes in.
+# If the exit was not recorded, the employee is asked; after 14 hours, a guard looks first.
 document:
   dsl: '1.0.3'
   namespace: spalla
   name: attendance
-  version: '2.1.0'
+  version: '3.0.0'
   title: Working time of a day
-  summary: Records in a workbook when employees come and go.
+  summary: Records when employees come and go.
   metadata:
     spalla/scope: site
-    spalla/business-key: ${ .[0].data.holder }
-    spalla/singleton: ${ .[0].data.holder }
+    spalla/register: attendance
+    # With the day, so that an open question about yesterday does not keep today from being recorded.
+    spalla/singleton: ${ .person + " " + .day }
     spalla/settings:
       required: [ entrances, guards, hr_staff ]
       properties:
@@ -22,88 +23,53 @@ document:
 schedule:
   on:
     one:
-      with:
-        type: spalla.device.passed
-        subject: '${ IN($settings.entrances[]?) }'
-        data: '${ .direction == "in" and .holder != null }'
+      with: { type: spalla.device.passed, subject: '${ IN($settings.entrances[]?) }', data: '${ .direction == "in" and .holder != null }' }
+input:
+  from: '.[0] | { person: .data.holder, day: $local.date, from: .time }'
 do:
-  - comesIn:
-      metadata: { spalla/milestone: Arrival }
-      set: '${ { person: $workflow.input[0].data.holder, day: $local.date, from: $local.time } }'
-      export: { as: . }
   - inside:
-      metadata: { spalla/milestone: Working day }
+      metadata: { spalla/milestone: At work }
       fork:
         compete: true
         branches:
-          - goesOut:
-              listen:
-                to:
-                  one:
-                    with:
-                      type: spalla.device.passed
-                      subject: '${ IN($settings.entrances[]?) }'
-                      data: '${ .direction == "out" }'
-                    correlate: { person: { from: .data.holder, expect: $context.person } }
-              output: { as: '{ next: "record" }' }
+          - atTheDoors:
+              do:
+                - passes:
+                    listen:
+                      to:
+                        one:
+                          with: { type: spalla.device.passed, subject: '${ IN($settings.entrances[]?) }' }
+                          correlate: { person: { from: .data.holder, expect: $entry.person } }
+                      read: envelope
+                    output: { as: '.[0] | { direction: .data.direction, time }' }
+                - goesOut: { if: .direction == "out", call: entry.save-values, with: { values: { until: '${ .time }' } }, then: exit }
+                # Whoever comes in on a later day has left unrecorded.
+                - comesIn:
+                    switch:
+                      - sameStay: { when: $local.date == $entry.day or .direction != "in", then: passes }
           - tooLong:
               do:
-                - longDay:
-                    wait: { hours: 14 }
+                - longDay: { wait: PT14H }
                 - look:
-                    try:
-                      - askGuard:
-                          call: human.approval
-                          timeout: { after: { hours: 1 } }
-                          with:
-                            to: ${ "role:" + $settings.guards }
-                            question: ${ $context.person + " came in 14 hours ago and has not left. Call or look. Are they still here?" }
-                            choices: [ they have left, they are OK and stay ]
-                    catch:
-                      errors:
-                        with: { type: https://serverlessworkflow.io/spec/1.0.0/errors/timeout }
-                      do:
-                        - noAnswer:
-                            set: { choice: no answer }
-                    output: { as: '{ next: (if .choice == "they are OK and stay" then "wait" else "ask" end) }' }
-  - route:
-      switch:
-        - stays: { when: .next == "wait", then: inside }
-        - exitMissing: { when: .next == "ask", then: askPerson }
-        - left: { then: leaves }
-  - leaves:
-      set: '${ { until: $local.time } }'
-      then: record
+                    call: human.approval
+                    with:
+                      to: ${ "duty:" + $settings.guards }
+                      question: ${ "\($entry.person) came in 14 hours ago and has not left. Call or look. Are they still here?" }
+                      choices: [ they have left, they are OK and stay ]
+                      due: PT1H
+                      escalate: [ '${ "role:" + $settings.hr_staff }' ]
+                - decide:
+                    switch:
+                      - stays: { when: .choice == "they are OK and stay", then: longDay }
   - askPerson:
-      try:
-        - whenLeft:
-            metadata: { spalla/milestone: { title: Time of leaving, optional: true } }
-            call: human.task
-            timeout: { after: { days: 3 } }
-            with:
-              to: ${ "user:" + $context.person }
-              title: ${ "Your exit on " + $context.day + " was not recorded. When did you leave?" }
-              form: { type: object, required: [ until ], properties: { until: { type: string, title: Time, examples: [ '17:30' ], pattern: '^[0-2][0-9]:[0-5][0-9]$' } } }
-            output: { as: '{ until: .answers.until }' }
-      catch:
-        errors:
-          with: { type: https://serverlessworkflow.io/spec/1.0.0/errors/timeout }
-        do:
-          - unknown:
-              set: { until: unknown }
-  - record:
-      try:
-        - append:
-            metadata: { spalla/milestone: Entry in the workbook }
-            call: sheet.appendRow
-            with: { workbook: attendance, values: '${ { person: $context.person, day: $context.day, from: $context.from, until: .until } }' }
-      catch:
-        do:
-          - enterByHand:
-              call: human.task
-              with:
-                to: ${ "role:" + $settings.hr_staff }
-                title: '${ "Enter the working time of " + $context.person + " by hand. " + $context.day + ", " + $context.from + " to " + $input.until }'
-      output: { as: $input }
+      if: $entry.until == null
+      metadata: { spalla/milestone: { title: Exit is missing, target: P7D, optional: true } }
+      call: human.task
+      with:
+        to: ${ "user:" + $entry.person }
+        title: ${ "The exit of \($entry.person) on \($entry.day) was not recorded. When was it?" }
+        ask: [ until ]
+        due: P3D
+        escalate: [ '${ "role:" + $settings.hr_staff }' ]
 output:
-  as: '{ person: $context.person, day: $context.day, from: $context.from, until: .until }'
+  as: '$entry | { person, day, from, until }'
