@@ -1,6 +1,6 @@
 # A monitor has raised an excursion: its condition has lasted, or a sensor is silent. Somebody is sent to look. If the monitor names a role for
 # the review, there are goods at stake: they are moved unless the cause is removed within 45 minutes, and are then released or rejected.
-# Each excursion has an instance of its own, and the monitor raises it again if it goes on after `respond`.
+# Each excursion is an entry of the register `excursion`, and the monitor raises it again if it goes on after `respond`.
 document:
   dsl: '1.0.3'
   namespace: spalla
@@ -11,7 +11,8 @@ document:
   tags: { replaces: spalla/cold-chain spalla/sensor-limit }
   metadata:
     spalla/scope: site
-    spalla/business-key: ${ .[0].data.monitor }
+    spalla/register: excursion
+    spalla/business-key: ${ .monitor }
     spalla/settings:
       required: [ facility_staff, managers, stores_staff ]
       properties:
@@ -27,21 +28,25 @@ schedule:
   on:
     one:
       with: { type: spalla.monitor.raised }
+input:
+  from: '.[0].data | { monitor, title, excursion, cause, since, readings: .text, repeats, review, team: (.team // $settings.facility_staff) }'
 do:
-  - remember:
-      set: ${ $workflow.input[0].data }
-      export: { as: . }
   - respond:
+      metadata: { spalla/milestone: Check on site }
       fork:
         compete: true
         branches:
-          - cleared:
-              listen:
-                to:
-                  one:
-                    with: { type: spalla.monitor.cleared }
-                    correlate: { excursion: { from: .data.excursion, expect: $context.excursion } }
-              output: { as: '{ outcome: (if .[0].ending == "normal" then "back to normal" else "no longer monitored" end) }' }
+          - monitor:
+              do:
+                - cleared:
+                    listen:
+                      to:
+                        one:
+                          with: { type: spalla.monitor.cleared }
+                          correlate: { excursion: { from: .data.excursion, expect: $entry.excursion } }
+                    output: { as: '.[0]' }
+                - normal: { if: .ending == "normal", call: entry.save-values, with: { values: { outcome: back to normal } }, then: exit }
+                - paused: { call: entry.save-values, with: { values: { outcome: no longer monitored } } }
           - people:
               do:
                 - look:
@@ -49,74 +54,57 @@ do:
                       compete: true
                       branches:
                         - askTeam:
-                            metadata: { spalla/milestone: Check on site }
                             call: human.task
                             with:
-                              to: ${ "duty:" + ($context.team // $settings.facility_staff) }
+                              to: ${ "duty:" + $entry.team }
+                              title: '${ "Check " + $entry.title + (if $entry.cause == "silence" then " by hand. No reading from: " else ": " end) + $entry.readings }'
+                              ask: [ fine ]
                               callAfter: PT3M
                               due: PT10M
                               escalate: [ '${ "role:" + $settings.managers }' ]
-                              title: '${ "Check " + $context.title + (if $context.cause == "silence" then " by hand. No reading from: " else ": " end) + $context.text }'
-                              form: { type: object, required: [ fine ], properties: { fine: { type: boolean, title: It is within its limits and stays so } } }
-                            output: { as: '{ outcome: (if .answers.fine then "checked by hand" else "not repaired" end) }' }
-                        - tooLate:
-                            wait: ${ if $context.review then "PT45M" else "P7D" end }
-                            output: { as: '{ outcome: "not repaired" }' }
-                - goodsAtStake:
-                    switch:
-                      - atStake: { when: '.outcome == "not repaired" and $context.review != null', then: findRoom }
-                      - safe: { then: exit }
+                        # Only goods cannot wait for the answer.
+                        - goodsGetWarm:
+                            do:
+                              - grace: { wait: PT45M }
+                              - withoutGoods: { switch: [ goOnWaiting: { when: $entry.review == null, then: grace } ] }
+                - fine: { if: $entry.fine == true, call: entry.save-values, with: { values: { outcome: checked by hand } }, then: exit }
+                - noGoods: { if: $entry.review == null, call: entry.save-values, with: { values: { outcome: not repaired } }, then: exit }
                 - findRoom:
                     try:
-                      - allocate:
-                          call: resource.allocate
-                          # A pool that all buildings share does not answer while this one is cut off.
-                          timeout: { after: { seconds: 10 } }
-                          with: { pool: '${ $settings.spare_rooms }', queue: none }
+                      # A pool that all buildings share does not answer while this one is cut off.
+                      - allocate: { call: resource.allocate, timeout: { after: PT10S }, with: { pool: '${ $settings.spare_rooms }', queue: none } }
+                      - keepRoom: { call: entry.save-values, with: { values: { room: '${ .unit }' } }, output: { as: $input } }
                     catch:
                       do:
-                        - noRoom:
-                            set: { unit: 'the refrigerated lorry, and order dry ice' }
+                        - noRoom: { call: entry.save-values, with: { values: { room: 'the refrigerated lorry, and order dry ice' } } }
                 - move:
                     metadata: { spalla/milestone: { title: Moving the goods, optional: true } }
                     call: human.task
                     with:
                       to: ${ "duty:" + $settings.stores_staff }
+                      title: ${ "Move the goods from \($entry.title) to \($entry.room)" }
+                      checklist: [ everything moved, temperature of the goods measured ]
                       due: PT30M
                       escalate: [ '${ "role:" + $settings.managers }' ]
-                      title: ${ "Move the goods from " + $context.title + " to " + .unit }
-                      checklist: [ everything moved, temperature of the goods measured ]
-                    output: { as: '{ outcome: "moved" }' }
-      export: { as: '$context + { outcome: .outcome }' }
-  # The first instance of an excursion asks about its goods. A later one asks only about goods that it has had moved.
+                - moved: { call: entry.save-values, with: { values: { outcome: moved } } }
+  # The first entry of an excursion asks about its goods. A later one asks only about goods that it has had moved.
   - needsReview:
       switch:
-        - goods: { when: '$context.review != null and ($context.repeats == 0 or $context.outcome == "moved")', then: judge }
-        - none: { then: record }
+        - noGoods: { when: $entry.review == null, then: end }
+        - askedBefore: { when: $entry.repeats > 0 and $entry.outcome != "moved", then: end }
   - judge:
-      metadata: { spalla/milestone: Release of the goods }
+      metadata: { spalla/milestone: { title: Release of the goods, target: P1D } }
       call: human.approval
       with:
-        to: ${ "role:" + $context.review }
-        question: '${ "Release the goods of " + $context.title + " after its excursion? Outcome: " + $context.outcome }'
-        show:
-          - { name: since, type: time, title: Start of the excursion, value: '${ $context.since }' }
-          - { name: readings, title: 'Readings, or silent sensors', value: '${ $context.text }' }
+        to: ${ "role:" + $entry.review }
+        question: '${ "Release the goods of \($entry.title) after its excursion? Outcome: \($entry.outcome)" }'
+        show: [ since, readings ]
         choices: [ release, reject ]
-        data: '${ $context | { monitor, since, readings: .text } }'
-      export: { as: '$context + { goods: .choice }' }
+  - keepDecision: { call: entry.save-values, with: { values: { goods: '${ .choice }' } } }
   - quarantine:
-      if: ${ $context.goods == "reject" }
-      metadata: { spalla/milestone: { title: Quarantine, optional: true, expect: { choice: reject } } }
+      if: $entry.goods == "reject"
+      metadata: { spalla/milestone: { title: Quarantine, target: PT1H, optional: true } }
       call: human.task
-      with:
-        to: ${ "role:" + $settings.stores_staff }
-        title: ${ "Put the goods from " + $context.title + " into quarantine." }
-  - record:
-      call: audit.note
-      with:
-        subject: ${ $context.monitor }
-        text: excursion handled
-        data: '${ $context | { excursion, outcome, goods } }'
+      with: { to: '${ "duty:" + $settings.stores_staff }', title: '${ "Put the goods from \($entry.title) into quarantine." }' }
 output:
-  as: '$context | { monitor, outcome, goods }'
+  as: '$entry | { monitor, outcome, goods }'

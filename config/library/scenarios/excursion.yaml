@@ -1,7 +1,7 @@
 # Tests of the flow `excursion`.
 scenario: 'The cooling does not work: the goods are moved, and then rejected'
 given:
-  resources: [ ../flows/excursion.yaml, ../settings/excursion.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/excursion.yaml, ../registers, ../settings/excursion.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - event:
       type: spalla.monitor.raised
@@ -19,7 +19,7 @@ expect:
 ---
 scenario: A monitor without a review only sends its own team
 given:
-  resources: [ ../flows/excursion.yaml, ../settings/excursion.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/excursion.yaml, ../registers, ../settings/excursion.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - event:
       type: spalla.monitor.raised
@@ -33,7 +33,7 @@ expect:
 ---
 scenario: 'The door is closed and the room is cold again: the goods are released'
 given:
-  resources: [ ../flows/excursion.yaml, ../settings/excursion.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/excursion.yaml, ../registers, ../settings/excursion.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - event: { type: spalla.telemetry.temperature, source: /sites/plant/devices/cold-room-1, data: { value: 11 } }
   - wait: PT10M
@@ -46,7 +46,7 @@ expect:
 ---
 scenario: The room is too warm a second time while the goods of the first time still wait for their release
 given:
-  resources: [ ../flows/excursion.yaml, ../settings/excursion.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/excursion.yaml, ../registers, ../settings/excursion.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - event: { type: spalla.telemetry.temperature, source: /sites/plant/devices/cold-room-1, data: { value: 11 } }
   - wait: PT12M
@@ -61,7 +61,7 @@ expect:
 ---
 scenario: Somebody says that it is fine, but it stays too warm
 given:
-  resources: [ ../flows/excursion.yaml, ../settings/excursion.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/excursion.yaml, ../registers, ../settings/excursion.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - event: { type: spalla.telemetry.temperature, source: /sites/plant/devices/cold-room-1, data: { value: 11 } }
   - wait: PT10M
@@ -74,7 +74,7 @@ expect:
 ---
 scenario: No one looks, not even the managers, and all other rooms are full
 given:
-  resources: [ ../flows/excursion.yaml, ../settings/excursion.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/excursion.yaml, ../registers, ../settings/excursion.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   taken: { spare-cold-rooms: all }
 when:
   - event: { type: spalla.telemetry.temperature, source: /sites/plant/devices/cold-room-1, data: { value: 11 } }
@@ -86,7 +86,7 @@ expect:
 ---
 scenario: 'The sensor has no connection: its last reading does not count, and somebody measures by hand'
 given:
-  resources: [ ../flows/excursion.yaml, ../settings/excursion.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/excursion.yaml, ../registers, ../settings/excursion.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - event: { type: spalla.telemetry.temperature, source: /sites/plant/devices/cold-room-1, data: { value: 4 } }
   - device: { id: plant/cold-room-1, is: offline }
