@@ -50,7 +50,8 @@ test("material goes out for repair and a part comes back; the list has what is o
   assert.match(out["Back by"], /\d/);
 
   await openWork(mia, "is overdue", "Dosing pump");
-  await send(mia, /four more weeks/i);
+  await enter(mia, { "Back by": localTime(ZONE, 28 * DAY) });
+  await send(mia, "Wait until the new date");
   await reaches(mia, pump, "Out");
   await openWork(sam, "Take back", "1 gear motor");
   await enter(sam, { Yes: true });

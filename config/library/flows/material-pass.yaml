@@ -32,77 +32,52 @@ input:
         returnBy: { type: string, format: date-time, title: Back by, description: Leave it empty if the material does not come back. }
 do:
   - allow:
-      try:
-        - askManager:
-            metadata: { spalla/milestone: { title: Waits for approval, expect: { choice: approve } } }
-            call: human.approval
-            timeout: { after: { days: 1 } }
-            with:
-              to: ${ "role:" + $settings.managers }
-              question: ${ "May " + $entry.carrier + " take this out of the building? " + $entry.material }
-              show: [ material, carrier, recipient, returnBy ]
-              choices: [ approve, reject ]
-      catch:
-        errors:
-          with: { type: https://serverlessworkflow.io/spec/1.0.0/errors/timeout }
-        do:
-          - noAnswer:
-              set: { choice: no answer }
-  - decide:
-      switch:
-        - allowed: { when: .choice == "approve", then: gate }
-        - refused: { then: refused }
+      metadata: { spalla/milestone: { title: Waits for approval, target: P1D } }
+      call: human.approval
+      with:
+        to: ${ "role:" + $settings.managers }
+        question: ${ "May \($entry.carrier) take this out of the building? \($entry.material)" }
+        show: [ material, carrier, recipient, returnBy ]
   - refused:
-      set: { outcome: refused }
-      then: informCarrier
-  - gate:
-      try:
-        - compare:
-            metadata: { spalla/milestone: { title: Waits at the gate, expect: { outcome: taken out }, next: Show the material to the guard when you leave. } }
-            call: human.task
-            timeout: { after: { days: 2 } }
+      if: .choice != "approve"
+      do:
+        - informCarrier:
+            call: notify.send
             with:
-              to: ${ "role:" + $settings.guards }
-              title: ${ $entry.carrier + " leaves with material. Check it against the pass. " + $entry.material }
-              form: { type: object, required: [ matches ], properties: { matches: { type: boolean, title: Material and person match the pass } } }
-            output: { as: '{ outcome: (if .answers.matches then "taken out" else "kept at the gate" end) }' }
-      catch:
-        errors:
-          with: { type: https://serverlessworkflow.io/spec/1.0.0/errors/timeout }
-        do:
-          - notUsed:
-              set: { outcome: not used }
-      export: { as: '$context + { outcome: .outcome }' }
-  - next:
-      switch:
-        - kept: { when: .outcome == "kept at the gate", then: fetchMaterial }
-        - comesBack: { when: .outcome == "taken out" and $entry.returnBy != null, then: outside }
-        - done: { then: close }
-  - fetchMaterial:
+              to: ${ "user:" + $entry.carrier }
+              template: material-refused
+              data: { text: '${ "You may not take this out of the building. " + $entry.material }' }
+        - keepRefusal: { call: entry.save-values, with: { values: { outcome: refused } }, then: end }
+  - gate:
+      metadata: { spalla/milestone: { title: Waits at the gate, target: P2D, next: Show the material to the guard when you leave. } }
       call: human.task
       with:
-        to: ${ "role:" + $settings.stores_staff }
-        title: ${ "Fetch material that did not match the pass " + $entry.pass + " from the gate, and find out whose it is." }
-      then: close
-
+        to: ${ "role:" + $settings.guards }
+        title: ${ "\($entry.carrier) leaves with material. Check it against the pass. \($entry.material)" }
+        ask: [ matches ]
+  - kept:
+      if: $entry.matches != true
+      do:
+        - fetchMaterial:
+            call: human.task
+            with:
+              to: ${ "role:" + $settings.stores_staff }
+              title: ${ "Fetch material that did not match the pass \($entry.pass) from the gate, and find out whose it is." }
+        - keptAtGate: { call: entry.save-values, with: { values: { outcome: kept at the gate } }, then: end }
+  - forGood: { if: $entry.returnBy == null, call: entry.save-values, with: { values: { outcome: taken out } }, then: end }
+  - takenOut: { call: entry.save-values, with: { values: { outstanding: '${ $entry.material }' } } }
   - outside:
+      metadata: { spalla/milestone: { title: Out, target: returnBy, next: Bring the material back to the stores. } }
       fork:
         compete: true
         branches:
           - takeBack:
-              metadata: { spalla/milestone: { title: Out, target: returnBy, next: Bring the material back to the stores. } }
               call: human.task
               with:
                 to: ${ "role:" + $settings.stores_staff }
-                title: ${ "Take back from " + $entry.carrier + ". " + ($entry.outstanding // $entry.material) }
+                title: ${ "Take back from \($entry.carrier). \($entry.outstanding)" }
                 show: [ pass, recipient, returnBy ]
-                form:
-                  type: object
-                  required: [ complete ]
-                  properties:
-                    complete: { type: boolean, title: Everything is back and works }
-                    outstanding: { type: string, title: Still out, description: If the rest comes back later. }
-              output: { as: '{ outcome: (if .answers.complete then "returned" elif .answers.outstanding then "partly back" else "incomplete" end) }' }
+                ask: [ complete, outstanding ]
           - overdue:
               do:
                 - untilDue: { call: entry.wait-until, with: { until: returnBy } }
@@ -113,59 +88,28 @@ do:
                           with:
                             to: ${ "user:" + $entry.carrier }
                             template: material-due
-                            data: '${ { pass: $entry.pass, material: $entry.material, text: ("Please bring this back. " + ($entry.outstanding // $entry.material)) } }'
+                            data: { text: '${ "Please bring this back. " + $entry.outstanding }' }
                     catch:
                       do:
-                        - noteNotSent:
-                            call: audit.note
-                            with: { subject: '${ $entry.pass }', text: the reminder could not be sent }
+                        - notSent: { call: audit.note, with: { subject: '${ $entry.pass }', text: the reminder could not be sent } }
                 - oneWeek: { call: entry.wait-until, with: { until: returnBy, plus: P7D } }
-                - late:
-                    set: { outcome: overdue }
   - backOrNot:
       switch:
-        - back: { when: .outcome == "returned", then: returned }
-        - partly: { when: .outcome == "partly back", then: outside }
-        - missing: { then: askWhatNow }
-  - returned:
-      call: entry.save-values
-      with: { values: { outstanding: null } }
-      export: { as: '{ outcome: "returned" }' }
-      then: close
+        - back: { when: $entry.complete == true, then: returned }
+        - partly: { when: .done == true, then: outside }
   - askWhatNow:
-      metadata: { spalla/milestone: { title: Missing, optional: true } }
+      metadata: { spalla/milestone: { title: Missing, target: P7D, optional: true } }
       call: human.approval
       with:
         to: ${ "role:" + $settings.managers }
-        question: '${ "Material of the pass " + $entry.pass + " is " + .outcome + ". What now? " + ($entry.outstanding // $entry.material) }'
+        question: ${ "Material of the pass \($entry.pass) is overdue. What now? \($entry.outstanding)" }
         show: [ carrier, recipient ]
-        choices: [ write it off, four more weeks ]
-      export: { as: '{ outcome: "written off" }' }
+        ask: [ returnBy ]
+        choices: [ write it off, wait until the new date ]
   - whatNow:
       switch:
-        - longer: { when: .choice == "four more weeks", then: extend }
-        - lost: { then: close }
-  - extend:
-      call: entry.save-values
-      with: { values: { returnBy: '${ ($task.startedAt.epoch.seconds + 2419200) | todate }' } }
-      then: outside
-
-  - informCarrier:
-      try:
-        - send:
-            call: notify.send
-            with:
-              to: ${ "user:" + $entry.carrier }
-              template: material-refused
-              data: '${ { pass: $entry.pass, text: ("You may not take this out of the building. " + $entry.material) } }'
-      catch:
-        do:
-          - noteNotSent:
-              call: audit.note
-              with: { subject: '${ $entry.pass }', text: the carrier does not know that the pass is refused }
-      export: { as: '{ outcome: "refused" }' }
-  - close:
-      call: entry.save-values
-      with: { values: { outcome: '${ $context.outcome }' } }
+        - longer: { when: .choice == "wait until the new date", then: outside }
+  - lost: { call: entry.save-values, with: { values: { outcome: written off } }, then: end }
+  - returned: { call: entry.save-values, with: { values: { outcome: returned, outstanding: null } } }
 output:
-  as: '{ pass: $entry.pass, outcome: $entry.outcome }'
+  as: '$entry | { pass, outcome }'

@@ -10,4 +10,6 @@ fields:
   - { name: recipient, title: Where it goes }
   - { name: returnBy, type: time, title: Back by, help: Leave it empty if the material does not come back. }
   - { name: outstanding, title: Still out }
+  - { name: matches, type: yes-no, title: Material and person match the pass, required: true }
+  - { name: complete, type: yes-no, title: Everything is back and works, required: true }
   - { name: outcome, title: Outcome }

@@ -48,28 +48,30 @@ expect:
   output: { outcome: refused }
   called: [ { function: notify.send, with: { template: material-refused } } ]
 ---
-scenario: The manager does not answer
+scenario: 'The manager does not answer: the owner learns of it, and nothing is allowed'
 given:
   resources: [ ../flows/material-pass.yaml, ../registers, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - start: { flow: material-pass, input: { pass: M1, carrier: anna@example.com, material: Oscilloscope 4711 } }
-  - wait: P1D
+  - wait: PT25H
 expect:
-  status: completed
-  output: { outcome: refused }
+  at: [ allow ]
+  workItems: [ { to: 'role:facility-manager' }, { to: 'role:operator', data: { about: late } } ]
 ---
-scenario: The pass is never used
+scenario: 'The pass is never used: the owner closes it'
 given:
   resources: [ ../flows/material-pass.yaml, ../registers, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - start: { flow: material-pass, input: { pass: M1, carrier: anna@example.com, material: Oscilloscope 4711 } }
   - person: { who: max@example.com, choose: approve }
-  - wait: P2D
+  - wait: PT49H
+  - expect: { entry: { stage: Waits at the gate, late: true } }
+  - entry: { action: close }
 expect:
-  status: completed
-  output: { outcome: not used }
+  status: cancelled
+  workItems: []
 ---
-scenario: 'The material is late: a reminder, four more weeks, and then it is written off'
+scenario: 'The material is late: a reminder, a new date, and then it is written off'
 given:
   resources: [ ../flows/material-pass.yaml, ../registers, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
@@ -78,7 +80,8 @@ when:
   - person: { who: gus@example.com, complete: { matches: true } }
   - wait: P15D
   - expect: { called: [ { function: notify.send, with: { template: material-due } } ], entry: { stage: Missing, late: true }, workItems: [ { to: 'role:facility-manager' } ] }
-  - person: { who: max@example.com, choose: four more weeks }
+  - person: { who: max@example.com, choose: wait until the new date, complete: { returnBy: '2027-01-05T12:00:00Z' } }
+  - expect: { entry: { stage: Out } }
   - wait: P36D
   - person: { who: max@example.com, choose: write it off }
 expect:
@@ -86,7 +89,7 @@ expect:
   output: { outcome: written off }
   released: true
 ---
-scenario: 'The material comes back incomplete: the manager decides'
+scenario: 'The material comes back incomplete: it stays out, until the manager decides'
 given:
   resources: [ ../flows/material-pass.yaml, ../registers, ../settings/material-pass.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
@@ -94,7 +97,9 @@ when:
   - person: { who: max@example.com, choose: approve }
   - person: { who: gus@example.com, complete: { matches: true } }
   - person: { who: sam@example.com, complete: { complete: false } }
-  - expect: { workItems: [ { to: 'role:facility-manager', text: 'Material of the pass M1 is incomplete. What now? Oscilloscope 4711' } ] }
+  - expect: { entry: { stage: Out } }
+  - wait: P15D
+  - expect: { workItems: [ { to: 'role:facility-manager', text: 'Material of the pass M1 is overdue. What now? Oscilloscope 4711' } ] }
   - person: { who: max@example.com, choose: write it off }
 expect:
   status: completed
