@@ -33,35 +33,34 @@ when:
   - person: { who: max@example.com, choose: approve }
 expect:
   grants: 1
-  at: [ finished, evacuated, untilStart, untilEnd ]
+  at: [ finished, evacuated, untilEnd, untilOver ]
 ---
-scenario: 'The contractor is new, and no one brings the papers: the permit is refused'
+scenario: 'The contractor is new, and no one brings the papers: the owner learns of it, and there is no access'
 given:
   resources: [ ../flows/contractor.yaml, ../registers, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: false } }
-  - wait: P1D
+  - wait: PT25H
 expect:
-  status: completed
-  output: { outcome: refused }
-  called: [ { function: notify.send, with: { template: permit-refused } } ]
-  released: true
+  workItems: [ { to: 'role:facility' }, { to: 'role:operator', data: { about: late } } ]
+  grants: 0
 ---
-scenario: 'The fire chief refuses the hot work: no access'
+scenario: 'The fire chief refuses the hot work: no access, and the supervisor need not answer'
 given:
   resources: [ ../flows/contractor.yaml, ../registers, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
 when:
   - entry: { action: add, register: contractor-papers, values: { contractor: carl@contractor.example, insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } }
   - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: true } }
   - person: { who: cleo@example.com, choose: reject, task: askFireChief }
-  - person: { who: max@example.com, choose: approve, task: supervisor }
 expect:
   status: completed
   output: { outcome: refused }
+  called: [ { function: notify.send, with: { template: permit-refused } } ]
+  workItems: []
   grants: 0
   released: true
 ---
-scenario: 'A policy refuses the credential: the contractor is notified'
+scenario: 'A policy refuses the credential: the flow stops, and its owner cannot skip that'
 given:
   resources: [ ../flows/contractor.yaml, ../registers, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   responses: [ { function: credential.issue, error: authorization } ]
@@ -69,11 +68,10 @@ when:
   - entry: { action: add, register: contractor-papers, values: { contractor: carl@contractor.example, insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } }
   - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: false } }
   - person: { who: max@example.com, choose: approve }
+  - entry: { action: go-on, rejected: conflict }
 expect:
-  status: completed
-  output: { outcome: refused }
-  called: [ { function: notify.send, with: { template: permit-refused } } ]
-  released: true
+  status: incident
+  grants: 0
 ---
 scenario: 'The permit ends before the work is reported as finished: a guard stops it'
 given:
@@ -112,8 +110,8 @@ when:
   - person: { who: max@example.com, choose: approve, task: supervisor }
   - person: { who: cleo@example.com, choose: approve, task: askFireChief }
   - person: { who: max@example.com, complete: {}, task: finished }
-  - wait: PT1H30M
-  - expect: { workItems: [ { to: 'role:fire-chief' } ] }
+  - wait: PT1H31M
+  - expect: { workItems: [ { to: 'duty:guard', added: [ 'duty:fire-chief' ] } ] }
   - person: { who: cleo@example.com, complete: {} }
 expect:
   status: completed
@@ -136,3 +134,35 @@ expect:
   grants: 0
   entry: { stage: Waits for signatures }
   workItems: [ { to: 'user:max@example.com' }, { to: 'role:fire-chief' } ]
+---
+scenario: 'The pass cannot be sent, and reception does not print it: an evacuation still ends the permit'
+given:
+  resources: [ ../flows/contractor.yaml, ../registers, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  responses: [ { function: notify.send, error: communication } ]
+when:
+  - entry: { action: add, register: contractor-papers, values: { contractor: carl@contractor.example, insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } }
+  - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: false } }
+  - person: { who: max@example.com, choose: approve }
+  - expect: { workItems: [ { to: 'role:reception' }, { to: 'user:max@example.com' } ] }
+  - event: { type: spalla.site.evacuating, source: /flows/spalla/evacuation/i1, data: {} }
+expect:
+  status: completed
+  output: { outcome: stopped by an evacuation }
+  grants: 0
+  released: true
+---
+scenario: 'The fire chief signs, and the supervisor refuses: no access'
+given:
+  resources: [ ../flows/contractor.yaml, ../registers, ../settings/contractor.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+when:
+  - entry: { action: add, register: contractor-papers, values: { contractor: carl@contractor.example, insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } }
+  - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: true } }
+  - person: { who: cleo@example.com, choose: approve, task: askFireChief }
+  - person: { who: max@example.com, choose: reject, task: supervisor }
+expect:
+  status: completed
+  output: { outcome: refused }
+  called: [ { function: notify.send, with: { template: permit-refused } } ]
+  notCalled: [ { function: credential.issue } ]
+  grants: 0
+  released: true
