@@ -140,7 +140,7 @@ fn a_newer_version_is_offered_until_the_mesh_has_it() {
 
 #[test]
 fn a_replaced_flow_is_offered_only_to_a_mesh_that_has_it() {
-    assert_eq!(items().iter().filter_map(Item::successor).count(), 4);
+    assert_eq!(items().iter().filter_map(Item::successor).count(), 6);
     for item in items() {
         let mut world = World::new(Timestamp(0));
         assert_eq!(item.is_offered(&world.state), item.successor().is_none(), "{}", item.name);
