@@ -61,12 +61,15 @@ do:
                 - decide:
                     switch:
                       - stays: { when: .choice == "they are OK and stay", then: longDay }
+  - isRecorded:
+      switch:
+        - recorded: { when: $entry.until != null, then: end }
+  - findPerson: { call: access.findPerson, with: { person: '${ $entry.person }' } }
   - askPerson:
-      if: $entry.until == null
       metadata: { spalla/milestone: { title: Exit is missing, target: P7D, optional: true } }
       call: human.task
       with:
-        to: ${ "user:" + $entry.person }
+        to: ${ if .active then "user:" + .id else "role:" + $settings.hr_staff end }
         title: ${ "The exit of \($entry.person) on \($entry.day) was not recorded. When was it?" }
         ask: [ until ]
         due: P3D

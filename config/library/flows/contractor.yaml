@@ -30,7 +30,7 @@ input:
         contractor: { type: string, minLength: 1, examples: [ carl@contractor.example ], title: E-mail address of the contractor }
         phone: { type: string, minLength: 1, title: Mobile phone of the contractor, description: 'The QR code for the doors is sent there, or else by e-mail.' }
         work: { type: string, minLength: 1, title: Work to be done }
-        area: { type: string, minLength: 1, examples: [ workshop ], title: Where }
+        area: { type: string, minLength: 1, examples: [ main-entrance ], title: Where }
         from: { type: string, format: date-time, title: From }
         until: { type: string, format: date-time, title: Until }
         supervisor: { type: string, minLength: 1, examples: [ max@example.com ], title: Who signs the permit, description: The full name or the e-mail address. }

@@ -29,7 +29,9 @@ schedule:
     one:
       with: { type: spalla.monitor.raised }
 input:
-  from: '.[0].data | { monitor, title, excursion, cause, since, readings: .text, repeats, review, team: (.team // $settings.facility_staff) }'
+  from: >-
+    { title: .[0].data.title, readings: .[0].data.text }
+    + (.[0].data | { monitor, excursion, cause, since, repeats, review, team: (.team // $settings.facility_staff) })
 do:
   - respond:
       metadata: { spalla/milestone: Check on site }

@@ -60,7 +60,7 @@ do:
                       to: ${ "user:" + $entry.guard }
                       question: ${ "No checkpoint for 15 minutes. Is \($entry.guard) OK? Call, or go and look." }
                       show: [ last, missing ]
-                      choices: [ needs more time, a checkpoint does not work, needs help ]
+                      choices: [ a checkpoint does not work, needs more time, needs help ]
                       callAfter: PT1M
                       due: PT3M
                       escalate: [ '${ "role:" + $settings.guards }', '${ "role:" + $settings.operators }' ]

@@ -32,7 +32,7 @@ schedule:
         data: '${ .value > $settings.limit }'
         lasted: PT10M
 input:
-  from: '.[0].data | { machine: .device, vibration: .value }'
+  from: '.[0] | { machine: (.source | split("/") | .[2] + "/" + .[4]), vibration: .data.value }'
 do:
   # The repair does not wait for the ticketing system.
   - openTicket:
@@ -66,8 +66,13 @@ do:
       with: { to: '${ "role:" + $settings.stores_staff }', title: '${ "Order the part for \($entry.machine), and confirm when it is here." }', show: [ part ] }
       then: repair
   - testRun: { metadata: { spalla/milestone: Test run }, wait: PT30M }
-  - measure: { call: device.read, with: { target: '${ $entry.machine }', property: vibration, maxAge: PT15M } }
-  - keepReading: { call: entry.save-values, with: { values: { afterwards: '${ .value }' } } }
+  - measure:
+      try:
+        - read: { call: device.read, with: { target: '${ $entry.machine }', property: vibration, maxAge: PT15M } }
+        - keepReading: { call: entry.save-values, with: { values: { afterwards: '${ .value }' } }, output: { as: $input } }
+      catch:
+        do:
+          - noReading: { call: entry.save-values, with: { values: { afterwards: null } } }
   - works:
       switch:
         - confirmed: { when: $entry.afterwards != null and $entry.afterwards < $settings.repaired, then: closeTicket }
@@ -76,7 +81,7 @@ do:
       call: human.approval
       with:
         to: ${ "role:" + $settings.managers }
-        question: ${ "The sensor does not confirm the repair of \($entry.machine). What now?" }
+        question: ${ "\($entry.machine) still vibrates too much, or its sensor is silent. What now?" }
         show: [ vibration, afterwards ]
         choices: [ take it out of service, try again ]
   - decide:

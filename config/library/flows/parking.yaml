@@ -27,7 +27,7 @@ schedule:
     one:
       with: { type: spalla.device.plate-seen, subject: '${ $settings.entry_camera }' }
 input:
-  from: '.[0].data | { plate }'
+  from: '{ plate: .[0].data.plate }'
 do:
   - findPermit:
       metadata: { spalla/milestone: At the barrier }

@@ -102,7 +102,7 @@ expect:
   output: { outcome: out of service }
   notCalled: [ { function: tickets.close } ]
 ---
-scenario: 'The sensor is silent: the flow stops, and going on without a reading confirms nothing'
+scenario: 'The sensor is silent: that confirms nothing, and the manager decides'
 given:
   resources: [ ../flows/maintenance.yaml, ../registers, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
   responses: [ { function: device.read, error: stale } ]
@@ -111,8 +111,6 @@ when:
   - wait: PT10M
   - person: { who: emil@example.com, checks: [ ok, ok, ok ], complete: { result: repaired } }
   - wait: PT30M
-  - expect: { status: incident }
-  - entry: { action: go-on }
 expect:
   at: [ askManager ]
 ---

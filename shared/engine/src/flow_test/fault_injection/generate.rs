@@ -5,7 +5,7 @@ use crate::State;
 use crate::flow_test::stub::EventTemplate;
 use crate::state::instance::{Frame, ListenProgress, TaskProgress};
 use spalla_shared::event::Event;
-use spalla_shared::flow::plan::{AttributeMatch, EventFilter, EventSelection, Plan, TaskKind, Until};
+use spalla_shared::flow::plan::{AttributeMatch, EventFilter, EventSelection, Plan, TaskKind, Template, Until};
 use spalla_shared::schema::example_input;
 use spalla_shared::small_map::SmallMap;
 use spalla_shared::time::Timestamp;
@@ -30,7 +30,8 @@ pub fn start_events(consume: &EventSelection, plan: &Plan) -> Vec<EventTemplate>
         EventSelection::Any { filters, .. } => filters.iter().take(1).collect(),
     };
     // Also generate the fields that the flow reads from the event that started it. They are text, because most of them are names or ids.
-    let keys = plan.business_key.iter().chain(&plan.singleton).map(|key| Value::from(key.source()));
+    let mapping = if let Some(Template::Expression(expression)) = &plan.input.from { Some(expression) } else { None };
+    let keys = plan.business_key.iter().chain(&plan.singleton).chain(mapping).map(|key| Value::from(key.source()));
     let texts: Vec<Value> = keys.chain(plan.tasks.iter().map(|task| task.definition.clone())).collect();
     let mut read = Vec::new();
     texts.iter().for_each(|text| collect_paths("[0].data", text, &mut read));
