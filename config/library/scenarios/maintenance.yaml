@@ -2,7 +2,7 @@
 scenario: An operator starts it by hand, with the event as input
 given:
   resources: [ ../flows/maintenance.yaml, ../registers, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
-  responses: [ { function: device.read, response: { value: 1.2, quality: live } } ]
+  responses: [ { function: device.read, response: { value: 1.2 } } ]
 when:
   - start: { flow: maintenance, input: [ { type: spalla.changed.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } } ] }
   - person: { who: emil@example.com, checks: [ ok, ok, ok ], complete: { result: repaired } }
@@ -15,7 +15,7 @@ expect:
 scenario: The machine is repaired, and the sensor confirms it
 given:
   resources: [ ../flows/maintenance.yaml, ../registers, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
-  responses: [ { function: device.read, response: { value: 1.2, quality: live } } ]
+  responses: [ { function: device.read, response: { value: 1.2 } } ]
 when:
   - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
   - wait: PT10M
@@ -30,7 +30,7 @@ expect:
 scenario: 'The ticketing system refuses: the repair does not wait for it, and the entry has the reason'
 given:
   resources: [ ../flows/maintenance.yaml, ../registers, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
-  responses: [ { function: device.read, response: { value: 1.2, quality: live } }, { function: tickets.create, error: communication } ]
+  responses: [ { function: device.read, response: { value: 1.2 } }, { function: tickets.create, error: communication } ]
 when:
   - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
   - wait: PT10M
@@ -44,7 +44,7 @@ expect:
 scenario: 'The ticket cannot be closed: the engineers are asked to do that'
 given:
   resources: [ ../flows/maintenance.yaml, ../registers, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
-  responses: [ { function: device.read, response: { value: 1.2, quality: live } }, { function: tickets.close, never: true } ]
+  responses: [ { function: device.read, response: { value: 1.2 } }, { function: tickets.close, never: true } ]
 when:
   - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
   - wait: PT10M
@@ -87,7 +87,7 @@ expect:
 scenario: 'The repairs do not help: the manager decides each time'
 given:
   resources: [ ../flows/maintenance.yaml, ../registers, ../settings/maintenance.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
-  responses: [ { function: device.read, response: { value: 6, quality: live } } ]
+  responses: [ { function: device.read, response: { value: 6 } } ]
 when:
   - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
   - wait: PT10M
