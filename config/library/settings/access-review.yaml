@@ -1,4 +1,4 @@
-# Settings of the flow `access-review` in the example buildings, with an area and its rules. Its scenarios use them.
+# Settings of the flow `access-review` in the example buildings, with two areas and their rules. Its scenarios use them.
 kind: settings
 flow: spalla/access-review
 values:
@@ -8,6 +8,10 @@ kind: area
 name: archive
 doors: [ hq/lock-lyra ]
 owner_role: facility-manager
+---
+kind: area
+name: reading-room
+doors: [ hq/lock-vega ]
 ---
 kind: access-group
 name: archivists
