@@ -1,14 +1,15 @@
 # A group of visitors. The host confirms the list once, and then each visitor has an invitation of their own, so that somebody who is late or
-# refused delays no one else. `from` and `until` are RFC 3339 times.
+# refused delays no one else.
 document:
   dsl: '1.0.3'
   namespace: spalla
   name: group-visit
-  version: '2.0.0'
+  version: '3.0.0'
   title: Visit of a group
   summary: The host confirms a list of visitors once, and each of them gets an invitation.
   metadata:
-    spalla/business-key: ${ .group }
+    spalla/scope: site
+    spalla/register: group-visit
     spalla/singleton: ${ .group }
     spalla/input: { host: person }
     spalla/settings:
@@ -20,7 +21,7 @@ input:
       type: object
       required: [ group, host, from, until, visitors ]
       properties:
-        group: { type: string, minLength: 1, title: Name of the group }
+        group: { type: string, minLength: 1, maxLength: 200, title: Name of the group }
         host: { type: string, minLength: 1, examples: [ host@example.com ], title: Host, description: The full name or the e-mail address. }
         site: { type: string, title: Building, description: Not needed if there is only one. }
         from: { type: string, format: date-time, title: From }
@@ -40,74 +41,30 @@ input:
               email: { type: string, maxLength: 200, title: E-mail address }
               phone: { type: string, maxLength: 200, title: Mobile phone }
 do:
-  - remember:
-      set: ${ . }
-      export: { as: . }
-  - confirm:
-      try:
-        - askHost:
-            metadata: { spalla/milestone: Confirmation }
-            call: human.approval
-            timeout: { after: { hours: 4 } }
-            with:
-              to: ${ "user:" + $context.host }
-              question: '${ "Do you expect these " + ($context.visitors | length | tostring) + " visitors of " + $context.group + "?" }'
-              choices: [ approve, reject ]
-              data: '${ { from: $context.from, until: $context.until, visitors: [ $context.visitors[].name ] } }'
-      catch:
-        errors:
-          with: { type: https://serverlessworkflow.io/spec/1.0.0/errors/timeout }
-        do:
-          - askReception:
-              try:
-                - ask:
-                    metadata: { spalla/milestone: Confirmation }
-                    call: human.approval
-                    timeout: { after: { hours: 4 } }
-                    with:
-                      to: ${ "role:" + $settings.reception }
-                      question: ${ "The host does not answer. Expect the group " + $context.group + "?" }
-                      choices: [ approve, reject ]
-              catch:
-                errors:
-                  with: { type: https://serverlessworkflow.io/spec/1.0.0/errors/timeout }
-                do:
-                  - noAnswer:
-                      set: { choice: no answer }
-  - decide:
-      switch:
-        - expected: { when: .choice == "approve", then: expectEveryone }
-        - refused: { then: informReception }
-  - informReception:
-      try:
-        - send:
-            call: notify.send
-            with:
-              to: ${ "role:" + $settings.reception }
-              template: group-refused
-              data: '${ { group: $context.group, text: ("Do not admit the group " + $context.group + ": the visit was not confirmed.") } }'
-      catch:
-        do:
-          - noteNotSent:
-              call: audit.note
-              with: { subject: '${ $context.group }', text: reception could not be notified that the group is refused }
-  - refused:
-      set: { outcome: refused }
-      then: end
-  - expectEveryone:
+  - askHost:
+      metadata: { spalla/milestone: { title: Waits for the host, target: from } }
+      call: human.approval
+      with: { to: '${ "user:" + $entry.host }', question: 'Do you expect these visitors?', show: [ host, from, until, visitors ], due: PT4H, escalate: [ '${ "duty:" + $settings.reception }' ] }
+  - decide: { switch: [ expected: { when: .choice == "approve", then: inviteAll } ] }
+  - informReception: { call: notify.send, with: { to: '${ "role:" + $settings.reception }', template: group-refused, data: { group: '${ $entry.group }', text: '${ "Do not admit the group \($entry.group): the visit was not confirmed." }' } } }
+  - refused: { set: { outcome: refused }, then: end }
+  - inviteAll:
       metadata: { spalla/milestone: Invitations }
-      for: { each: visitor, in: $context.visitors }
+      for: { each: visitor, in: $entry.visitors }
       do:
-        - expectOne:
-            try:
-              - invite:
-                  call: visit.invite
-                  with:
-                    site: ${ $site }
-                    visit: '${ { id: $visitor.id, visitor: ($visitor | { name, email, phone, company: $context.group[:200] }), host: { email: $context.host }, from: $context.from, until: $context.until } }'
-            catch:
-              errors: { with: { type: https://spalla.dev/errors/conflict } }
-              do:
-                - noteTwice: { call: audit.note, with: { subject: '${ $context.group }', text: a visitor of the group was already invited } }
+        - findVisit:
+            call: visit.find
+            with: { site: '${ $site }', visit: { visitor: { name: '${ $visitor.name }', email: '${ $visitor.email }' }, host: { email: '${ $entry.host }' }, from: '${ $entry.from }', until: '${ $entry.until }' } }
+        - invite:
+            if: .other == null
+            call: visit.invite
+            with:
+              site: ${ $site }
+              visit:
+                id: ${ $visitor.id }
+                visitor: { name: '${ $visitor.name }', email: '${ $visitor.email }', phone: '${ $visitor.phone }', company: '${ $entry.group }' }
+                host: { email: '${ $entry.host }' }
+                from: ${ $entry.from }
+                until: ${ $entry.until }
 output:
-  as: '{ group: $context.group, outcome: (.outcome // "expected") }'
+  as: '{ group: $entry.group, outcome: (.outcome // "expected") }'

@@ -6,7 +6,7 @@ given:
   settings: { visitor: { approval: walk-ins } }
 when:
   - start: { flow: group-visit, input: { group: University, host: anna@example.com, from: '2026-11-24T10:00:00Z', until: '2026-11-24T12:00:00Z', visitors: [ { id: u1, name: Uma, email: uma@example.org }, { id: u2, name: Udo }, { name: Udo } ] } }
-  - expect: { workItems: [ { to: 'user:anna@example.com', text: 'Do you expect these 3 visitors of University?' } ] }
+  - expect: { workItems: [ { to: 'user:anna@example.com', text: '${ test("University") }' } ] }
   - person: { who: anna@example.com, choose: approve }
   - expect: { status: completed, output: { outcome: expected }, running: 2, called: [ { function: visit.notify, with: { about: invitation } } ] }
   - wait: PT25H
@@ -39,14 +39,14 @@ expect:
   output: { outcome: expected }
   running: 2
 ---
-scenario: No one answers and reception cannot be notified; the group is refused
+scenario: 'No one answers before the visit begins: reception is told that the group is late, and no one is invited'
 given:
   resources: [ ../flows/group-visit.yaml, ../../flows/visitor.yaml, ../../flows/invitation.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   site: hq
-  responses: [ { function: notify.send, error: communication } ]
 when:
   - start: { flow: group-visit, input: { group: University, host: anna@example.com, from: '2026-11-24T10:00:00Z', until: '2026-11-24T12:00:00Z', visitors: [ { id: u1, name: Uma, email: uma@example.org }, { id: u2, name: Udo }, { name: Udo } ] } }
-  - wait: PT8H
+  - wait: PT26H
 expect:
-  output: { outcome: refused }
-  running: 0
+  entry: { late: true }
+  workItems: [ { to: 'user:anna@example.com', overdue: true }, { to: 'role:reception', kind: task } ]
+  running: 1
