@@ -1,16 +1,15 @@
-# A badge is lost. It is blocked first, before any question. Then reception checks who asks for a replacement, the person gets a badge for the
-# day, and guards are called if someone uses the lost one. It blocks the `credential` of a flow, or else the `card`, or else all cards of the
-# person. For badges of the flow `employee`, start `employee-change` with `badge-lost`.
+# A badge is lost. It is blocked before any question. Reception then checks who asks for a replacement, and guards are called meanwhile if
+# somebody uses the lost one. `credential` is a pass that a flow has issued.
 document:
   dsl: '1.0.3'
   namespace: spalla
   name: lost-badge
-  version: '2.2.0'
+  version: '3.0.0'
   title: Lost badge
   summary: A lost badge is blocked at once, and its owner gets a badge for the day.
   metadata:
     spalla/scope: site
-    spalla/business-key: ${ .person }
+    spalla/register: lost-badge
     spalla/singleton: ${ .credential // .card }
     spalla/input: { person: requester, credential: credential }
     spalla/settings:
@@ -28,131 +27,57 @@ input:
       required: [ person ]
       properties:
         site: { type: string, minLength: 1, title: Building }
-        person: { type: string, minLength: 1, examples: [ anna@example.com ], title: Whose badge is lost, description: The full name or the e-mail address. }
+        person: { type: string, format: person, examples: [ anna@example.com ], title: Whose badge is lost, description: The full name or the e-mail address. }
         card: { type: string, minLength: 1, title: Number of the lost card, description: 'Without a number, or with a wrong one, all cards of the person are blocked.' }
         credential: { type: string, minLength: 1 }
 do:
-  - remember:
-      set: ${ . }
-      export: { as: . }
-  - blockCards:
-      metadata: { spalla/milestone: Blocking }
-      if: $context.card != null or $context.credential == null
+  - blockPass: { if: $entry.credential != null, call: credential.revoke, with: { credential: '${ $entry.credential }' }, metadata: &blocking { spalla/milestone: Blocking } }
+  - blockAllCards: { if: $entry.card == null and $entry.credential == null, call: credential.endBadges, with: { person: '${ $entry.person }', state: lost, kind: card }, metadata: *blocking }
+  - blockCard:
+      if: $entry.card != null
+      metadata: *blocking
       try:
-        - reportLost:
-            call: credential.endBadges
-            with: { person: '${ $context.person }', state: lost, kind: card, card: '${ $context.card }' }
-      # The number is not that of a card of this person, so any of them can be the lost one.
+        - reportLost: { call: credential.endBadges, with: { person: '${ $entry.person }', state: lost, kind: card, card: '${ $entry.card }' } }
       catch:
         do:
-          - suspendCards:
-              call: credential.endBadges
-              with: { person: '${ $context.person }', state: suspended, kind: card }
-  - block:
-      metadata: { spalla/milestone: Blocking }
-      if: $context.credential != null
-      try:
-        - revoke:
-            call: credential.revoke
-            with: { credential: '${ $context.credential }' }
-      catch:
-        do:
-          - notValid:
-              call: audit.note
-              with: { subject: '${ $context.person }', text: the lost badge was not valid any more }
-  # Whoever asks for the replacement may be the wrong person.
-  - identify:
-      try:
-        - askReception:
-            metadata: { spalla/milestone: { title: Identity check, expect: { choice: badge for today }, next: Go to reception within an hour to ask for a replacement. } }
-            call: human.approval
-            timeout: { after: { hours: 1 } }
-            with:
-              to: ${ "role:" + $settings.reception }
-              question: ${ "The badge of " + $context.person + " is blocked. Is this person in front of you, and does the photo match?" }
-              choices: [ badge for today, wrong person, not here ]
-      catch:
-        errors:
-          with: { type: https://serverlessworkflow.io/spec/1.0.0/errors/timeout }
-        do:
-          - noAnswer:
-              set: { choice: not here }
-  - decide:
-      switch:
-        - rightPerson: { when: .choice == "badge for today", then: requestNewBadge }
-        - wrongPerson: { when: .choice == "wrong person", then: callGuard }
-        - notHere: { then: onlyBlocked }
-  - onlyBlocked:
-      set: { outcome: blocked }
-      then: end
-  - callGuard:
-      call: human.task
-      with:
-        to: ${ "role:" + $settings.guards }
-        title: ${ "Somebody asks for a badge of " + $context.person + ". Go to the reception." }
-        checklist: [ identity checked, the owner of the badge called ]
-      output: { as: '{ outcome: "wrong person" }' }
-      then: end
-
-  # The flow `employee` makes the new badge.
-  - requestNewBadge:
-      emit:
-        event:
-          with:
-            type: employee.changed
-            subject: ${ $context.person }
-            data: '${ { person: $context.person, change: "badge-needed" } }'
-  - hasDayBadge:
-      switch:
-        - none: { when: '($settings.areas // []) == []', then: today }
-        - some: { then: dayBadge }
-  - dayBadge:
-      try:
-        - issue:
-            metadata: { spalla/milestone: Badge for the day }
-            call: credential.issue
-            with:
-              holder: ${ $context.person }
-              validUntil: ${ ($task.startedAt.epoch.seconds + 43200) | todate }
-              claims: { dayBadge: true }
-      catch:
-        retry: { delay: { seconds: 2 }, limit: { attempt: { count: 3 } } }
-      export: { as: '$context + { dayBadge: . }' }
-  - dayAccess:
-      for: { each: area, in: $settings.areas }
-      do:
-        - grant:
-            call: access.grant
-            with: { credential: '${ $context.dayBadge.credentialId }', area: '${ $area }' }
-  - handOver:
-      try:
-        - send:
-            call: notify.send
-            with:
-              to: ${ "user:" + $context.person }
-              template: day-badge
-              data: '${ { qr: $context.dayBadge.token, link: $context.dayBadge.link, text: "Your lost badge is blocked. This QR code opens the entrance today:" } }'
-      catch:
-        do:
-          - print:
-              try:
-                - askReceptionToPrint:
-                    call: human.task
-                    timeout: { after: { hours: 1 } }
-                    with:
-                      to: ${ "role:" + $settings.reception }
-                      title: ${ "The day badge could not be sent to " + $context.person + ". Print the QR code of " + $context.dayBadge.credentialId }
-              catch:
-                do:
-                  - notPrinted:
-                      call: audit.note
-                      with: { subject: '${ $context.person }', text: reception has not printed the day badge }
+          - suspendCards: { call: credential.endBadges, with: { person: '${ $entry.person }', state: suspended, kind: card } }
+          - keepRemark: { call: entry.save-values, with: { values: { remark: 'The person has no card with this number, so all their cards are suspended.' } } }
   - today:
       fork:
         compete: true
         branches:
-          - endOfDay:
-              wait: { hours: 12 }
+          - replacement:
+              do:
+                - askReception:
+                    metadata: { spalla/milestone: { title: Identity check, target: P1D, expect: { choice: badge for today }, next: Go to reception to ask for a replacement. } }
+                    call: human.approval
+                    with: { to: '${ "duty:" + $settings.reception }', question: 'The badge is blocked. Is this person in front of you, and does the photo match?', show: [ person, remark ], choices: [ badge for today, wrong person, not here ] }
+                    export: { as: . }
+                - callGuard:
+                    if: $context.choice == "wrong person"
+                    call: human.task
+                    with: { to: '${ "duty:" + $settings.guards }', title: Somebody else asks for this badge. Go to the reception, checks: [ Identity checked, Owner of the badge called ], due: PT10M }
+                - noReplacement: { switch: [ other: { when: $context.choice != "badge for today", then: watch } ] }
+                # A running flow `employee` makes a new badge.
+                - requestNewBadge: { emit: { event: { with: { type: employee.changed, subject: '${ $entry.person }', data: { person: '${ $entry.person }', change: badge-needed } } } } }
+                - noDayBadge: { switch: [ noAreas: { when: '($settings.areas // []) == []', then: watch } ] }
+                - askUntil:
+                    metadata: { spalla/milestone: { title: Gets a badge for the day, target: PT1H, optional: true } }
+                    call: human.task
+                    with: { to: '${ "duty:" + $settings.reception }', title: 'Until when is the badge for the day needed?', show: [ person ], ask: [ validUntil ] }
+                - issue: { call: credential.issue, with: { holder: '${ $entry.person }', validUntil: '${ $entry.validUntil }', claims: { dayBadge: true } }, export: { as: $context + . } }
+                - dayAccess:
+                    for: { each: area, in: $settings.areas }
+                    do:
+                      - grant: { call: access.grant, with: { credential: '${ $context.credentialId }', area: '${ $area }' } }
+                - handOver:
+                    try:
+                      - send: { call: notify.send, with: { to: '${ "user:" + $entry.person }', template: day-badge, data: { qr: '${ $context.token }', link: '${ $context.link }', text: 'Your lost badge is blocked. This QR code opens the entrance today:' } } }
+                    catch:
+                      do:
+                        - print: { call: human.task, with: { to: '${ "duty:" + $settings.reception }', title: '${ "The badge for the day could not be sent. Print the QR code of " + $context.credentialId }' } }
+                - endOfDay: { call: entry.wait-until, with: { until: validUntil }, metadata: { spalla/milestone: { title: Has a badge for the day, optional: true } }, then: exit }
+                - watch: { wait: PT12H, metadata: { spalla/milestone: { title: Blocked, optional: true } } }
           - misuse:
               do:
                 - lostBadgeUsed:
@@ -160,25 +85,9 @@ do:
                       to:
                         any:
                           - with: { type: spalla.device.presented, source: '${ startswith("/sites/") }' }
-                            correlate:
-                              badge: { from: .data.credentialId, expect: '${ $context.credential // "none" }' }
+                            correlate: { badge: { from: .data.credentialId, expect: '${ $entry.credential // "none" }' } }
                           - with: { type: spalla.access.denied, source: '${ startswith("/sites/") }', data: '${ .reason == "badge-lost" }' }
-                            correlate:
-                              person: { from: .data.holder, expect: $context.person }
-                    output: { as: '.[0]' }
-                - lookWhoItIs:
-                    try:
-                      - look:
-                          call: human.task
-                          timeout: { after: { minutes: 15 } }
-                          with:
-                            to: ${ "role:" + $settings.guards }
-                            title: ${ "Somebody uses the lost badge of " + $context.person + ". See who it is, and take the badge." }
-                    catch:
-                      do:
-                        - noGuardWent:
-                            call: audit.note
-                            with: { subject: '${ $context.person }', text: the lost badge was used and no guard could go there }
-                    then: lostBadgeUsed
+                            correlate: { person: { from: .data.holder, expect: $entry.person } }
+                - look: { call: human.task, with: { to: '${ "duty:" + $settings.guards }', title: 'Somebody uses this lost badge. See who it is, and take it', due: PT15M, escalate: [ '${ "duty:" + $settings.reception }' ] }, then: lostBadgeUsed }
 output:
-  as: '{ person: $context.person, outcome: (.outcome // "replaced") }'
+  as: '{ person: $entry.person, outcome: ({ "badge for today": "replaced", "not here": "blocked" }[$context.choice] // $context.choice) }'

@@ -12,6 +12,7 @@ when:
   - event: { type: employee.changed, source: 'webhook:hr', data: { person: anna@example.com, change: badge-lost } }
   - expect: { grants: 0 }
   - person: { who: rita@example.com, choose: badge for today, task: askReception }
+  - person: { who: rita@example.com, complete: { validUntil: '2026-11-23T17:00:00Z' }, task: askUntil }
   - expect: { grants: 3 }
   - wait: PT12H
   - expect: { grants: 2 }
@@ -175,6 +176,7 @@ when:
   - expect: { deviceCommands: [ hq/turnstile-1 open ] }
   - start: { flow: employee-change, input: { person: anna@example.com, change: badge-lost, card: '8165538' } }
   - person: { who: rita@example.com, choose: badge for today, task: askReception }
+  - person: { who: rita@example.com, complete: { validUntil: '2026-11-23T17:00:00Z' }, task: askUntil }
   - wait: PT1M
   - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { card: '8165538' } }
 expect:

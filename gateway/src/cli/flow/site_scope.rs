@@ -61,7 +61,7 @@ mod tests {
             ("sensor-limit", "", true),
             ("sensor-limit", "    spalla/scope: mesh\n", false),
             ("goods-gate", "", true),
-            ("lost-badge", "", false),
+            ("open-door", "", false),
             ("evacuation", "", false),
         ] {
             let text = Kind::Flow.get(&format!("spalla/{name}")).unwrap().text().replace("    spalla/scope: site\n", scope);
