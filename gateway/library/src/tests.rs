@@ -48,14 +48,13 @@ fn each_file_has_one_valid_resource_with_its_name() {
 }
 
 /// The ready flows that run in the mesh group, each with the reason why it concerns several buildings.
-const OF_SEVERAL_BUILDINGS: [(&str, &str); 8] = [
+const OF_SEVERAL_BUILDINGS: [(&str, &str); 7] = [
     ("access-review", "it reviews the access rules and groups of all buildings"),
     ("booked-visit", "one calendar has the meetings of all buildings; each visit then runs in its own"),
     ("employee", "it grants access in every building of a department, and changes access groups"),
     ("employee-change", "it only reports to `employee`"),
     ("evacuate-building", "it releases the doors of a building whose own group has no majority"),
     ("evacuation", "a fire can evacuate several buildings; `fire-release` and `evacuation-message` do the work of each"),
-    ("group-visit", "its guests need `invitation`, which answers the bookings of the mesh group; each visit then runs in its building"),
     ("invitation", "it writes to the guest also while the building of the visit is out of reach"),
 ];
 
@@ -140,7 +139,7 @@ fn a_newer_version_is_offered_until_the_mesh_has_it() {
 
 #[test]
 fn a_replaced_flow_is_offered_only_to_a_mesh_that_has_it() {
-    assert_eq!(items().iter().filter_map(Item::successor).count(), 4);
+    assert_eq!(items().iter().filter_map(Item::successor).count(), 6);
     for item in items() {
         let mut world = World::new(Timestamp(0));
         assert_eq!(item.is_offered(&world.state), item.successor().is_none(), "{}", item.name);
