@@ -8,7 +8,7 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: booked-visit
-  version: '2.0.0'
+  version: '2.1.0'
   title: Booked visit, from the calendar to the exit
   summary: Turns a booking in the calendar into an invitation, and orders the room.
   metadata:
@@ -105,8 +105,11 @@ do:
       catch:
         do:
           # Without the HRMS, it counts that the host is active here.
-          - noAnswer: { set: { active: true } }
-      export: { as: '$context + { organiser: [ $context.booking.host ], host: (if .active then $context.booking.host else null end) }' }
+          - noAnswer:
+              set: >-
+                ${ { active: true, notice: (if $error.status == 404 and ($error.type | endswith("/configuration")) then null
+                  else "The HR system has not confirmed " + $context.booking.host + ". Check that this host of " + $context.booking.name + " still works here." end) } }
+      export: { as: '$context + { organiser: [ $context.booking.host ], host: (if .active then $context.booking.host else null end), notice: (.notice // $context.notice) }' }
   - confirmHost:
       call: access.findPerson
       with: { person: '${ $context.host }' }
@@ -172,7 +175,7 @@ do:
                             to: ${ "role:" + $settings.reception }
                             template: close-ticket
                             data: '${ { ticket: $context.ticket, text: ("Please close the ticket " + $context.ticket + " by hand: the visit has changed or is over.") } }'
-                    catch: { do: [ notSent: { set: { delivered: false } } ] }
+                    catch: { do: [ notSent: { call: audit.note, with: { subject: '${ $context.ticket }', text: the ticket is still open and reception could not be notified } } ] }
             export: { as: '$context + { ticket: null }' }
         - localStart:
             call: visit.localTime
@@ -196,7 +199,7 @@ do:
                     set: >-
                       ${ { notice: (if $error.status == 404 and ($error.type | endswith("/configuration")) then null
                         else "The service desk has not confirmed the order. Have the room " + $context.roomTitle + " prepared for " + $context.booking.name + ", " + $context.start end) } }
-            export: { as: '$context + { ticket: .id, notice }' }
+            export: { as: '$context + { ticket: .id, notice: ([ $context.notice, .notice | strings ] | if . == [] then null else join(" ") end) }' }
       export: { as: '$context + { ordered: $context.order }' }
 
   - awaitNews:

@@ -64,7 +64,7 @@ given:
 when:
   - event: { type: visit.changed, source: 'connection:calendar', data: { change: created, id: v1, name: Vera Vogel, email: vera@vogel.example, title: Lift, place: 'Meeting room Orion', host: anna@example.com, from: '2026-11-23T09:00:00Z', until: '2026-11-23T11:00:00Z' } }
   - wait: PT5M
-  - expect: { workItems: [ { to: 'role:reception', kind: task } ] }
+  - expect: { workItems: [ { to: 'role:reception', text: '${ test("HR system.*service desk") }' } ] }
   - visit: { action: check-in }
   - person: { who: anna@example.com, choose: approve }
   - visit: { action: check-out }
