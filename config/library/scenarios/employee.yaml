@@ -1,7 +1,7 @@
 # Tests of the flows `employee` and `employee-change`.
 scenario: An employee joins, moves to another department, loses the badge, gets a new one and leaves
 given:
-  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../registers/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - start: { flow: employee, as: anna, input: { person: anna@example.com, department: office, manager: max@example.com, site: hq, firstDay: '2026-11-23' } }
   - person: { who: rita@example.com, complete: { samePerson: true } }
@@ -27,7 +27,7 @@ expect:
 ---
 scenario: 'The last day is known in advance: access ends with it, and an earlier end replaces it'
 given:
-  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../registers/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - start: { flow: employee, as: anna, input: { person: anna@example.com, department: office, manager: max@example.com, site: hq, firstDay: '2026-11-23' } }
   - person: { who: rita@example.com, complete: { samePerson: true } }
@@ -48,7 +48,7 @@ expect:
 ---
 scenario: 'Somebody must leave at once and is in the building: a guard escorts them out'
 given:
-  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../registers/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - start: { flow: employee, as: anna, input: { person: anna@example.com, department: office, manager: max@example.com, site: hq, firstDay: '2026-11-23' } }
   - person: { who: rita@example.com, complete: { samePerson: true } }
@@ -62,7 +62,7 @@ expect:
 ---
 scenario: 'Another person comes on the first day: no badge, and HR is informed; then the right one comes'
 given:
-  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../registers/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - start: { flow: employee, input: { person: anna@example.com, department: office, manager: max@example.com, site: hq, firstDay: '2026-11-23' } }
   - person: { who: rita@example.com, complete: { samePerson: false } }
@@ -73,7 +73,7 @@ expect:
 ---
 scenario: 'The employee never comes: no badge is made'
 given:
-  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../registers/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - start: { flow: employee, input: { person: anna@example.com, department: office, manager: max@example.com, site: hq, firstDay: '2026-11-25' } }
   - wait: P10D
@@ -85,7 +85,7 @@ expect:
 ---
 scenario: 'The employee cancels before the first day'
 given:
-  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../registers/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - start: { flow: employee, as: anna, input: { person: anna@example.com, department: office, manager: max@example.com, site: hq, firstDay: '2026-11-25' } }
   - start: { flow: employee-change, input: { person: anna@example.com, change: leaves } }
@@ -96,7 +96,7 @@ expect:
 ---
 scenario: 'After a year the manager does not answer: HR confirms the badge. The old one is valid until the new one was handed over'
 given:
-  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../registers/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - start: { flow: employee, input: { person: anna@example.com, department: office, manager: max@example.com, site: hq, firstDay: '2026-11-23' } }
   - person: { who: rita@example.com, complete: { samePerson: true } }
@@ -111,7 +111,7 @@ expect:
 ---
 scenario: 'An employee without a badge moves and leaves: nothing is granted'
 given:
-  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../registers/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - start: { flow: employee, as: anna, input: { person: anna@example.com, department: office, manager: max@example.com, site: hq, firstDay: '2026-11-23' } }
   - person: { who: rita@example.com, complete: { samePerson: true } }
@@ -127,7 +127,7 @@ expect:
 ---
 scenario: A change of somebody who has no flow changes nothing
 given:
-  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../registers/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - start: { flow: employee-change, input: { person: ravi@example.com, change: leaves } }
 expect:
@@ -136,7 +136,7 @@ expect:
 ---
 scenario: The department and the last day are changed before the first day
 given:
-  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../registers/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - start: { flow: employee, as: anna, input: { person: anna@example.com, department: office, manager: max@example.com, site: hq, firstDay: '2026-11-25' } }
   - start: { flow: employee-change, input: { person: anna@example.com, change: moves, department: production } }
@@ -152,7 +152,7 @@ expect:
 ---
 scenario: 'Neither the ticketing system nor the message service has a connection: the employee gets the badge, and loses it on the last day'
 given:
-  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../registers/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
   responses: [ { function: tickets.create, error: communication }, { function: notify.send, error: communication } ]
 when:
   - start: { flow: employee, as: anna, input: { person: anna@example.com, department: office, manager: max@example.com, site: hq, firstDay: '2026-11-23' } }
@@ -166,7 +166,7 @@ expect:
 ---
 scenario: The card of an employee opens the entrance from the first day until it is lost
 given:
-  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../registers/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - start: { flow: employee, as: anna, input: { person: anna@example.com, department: office, manager: max@example.com, site: hq, firstDay: '2026-11-23' } }
   - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { card: '8165538' } }
@@ -184,7 +184,7 @@ expect:
 ---
 scenario: 'An area is out of the reach of whoever reports a move: it stays closed, and the last day still ends all access'
 given:
-  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/employee.yaml, ../flows/employee-change.yaml, ../flows/lost-badge.yaml, ../registers/lost-badge.yaml, ../settings/employee.yaml, ../settings/lost-badge.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
 when:
   - start: { flow: employee, as: anna, input: { person: anna@example.com, department: office, manager: max@example.com, site: hq, firstDay: '2026-11-23' } }
   - person: { who: rita@example.com, complete: { samePerson: true } }

@@ -1,7 +1,7 @@
 # Tests of the flow `group-visit`.
 scenario: 'The host confirms the group: each visitor is invited once, and comes and goes alone'
 given:
-  resources: [ ../flows/group-visit.yaml, ../../flows/visitor.yaml, ../../flows/invitation.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/group-visit.yaml, ../registers/group-visit.yaml, ../../flows/visitor.yaml, ../../flows/invitation.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   site: hq
   settings: { visitor: { approval: walk-ins } }
 when:
@@ -17,7 +17,7 @@ expect:
 ---
 scenario: 'The host refuses the group: reception is informed, and no one is invited'
 given:
-  resources: [ ../flows/group-visit.yaml, ../../flows/visitor.yaml, ../../flows/invitation.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/group-visit.yaml, ../registers/group-visit.yaml, ../../flows/visitor.yaml, ../../flows/invitation.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   site: hq
 when:
   - start: { flow: group-visit, input: { group: University, host: anna@example.com, from: '2026-11-24T10:00:00Z', until: '2026-11-24T12:00:00Z', visitors: [ { id: u1, name: Uma, email: uma@example.org }, { id: u2, name: Udo }, { name: Udo } ] } }
@@ -29,7 +29,7 @@ expect:
 ---
 scenario: 'The host does not answer: reception confirms the group'
 given:
-  resources: [ ../flows/group-visit.yaml, ../../flows/visitor.yaml, ../../flows/invitation.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/group-visit.yaml, ../registers/group-visit.yaml, ../../flows/visitor.yaml, ../../flows/invitation.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   site: hq
 when:
   - start: { flow: group-visit, input: { group: University, host: anna@example.com, from: '2026-11-24T10:00:00Z', until: '2026-11-24T12:00:00Z', visitors: [ { id: u1, name: Uma, email: uma@example.org }, { id: u2, name: Udo }, { name: Udo } ] } }
@@ -41,7 +41,7 @@ expect:
 ---
 scenario: 'No one answers before the visit begins: reception is told that the group is late, and no one is invited'
 given:
-  resources: [ ../flows/group-visit.yaml, ../../flows/visitor.yaml, ../../flows/invitation.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/group-visit.yaml, ../registers/group-visit.yaml, ../../flows/visitor.yaml, ../../flows/invitation.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   site: hq
 when:
   - start: { flow: group-visit, input: { group: University, host: anna@example.com, from: '2026-11-24T10:00:00Z', until: '2026-11-24T12:00:00Z', visitors: [ { id: u1, name: Uma, email: uma@example.org }, { id: u2, name: Udo }, { name: Udo } ] } }

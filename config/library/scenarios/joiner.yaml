@@ -1,7 +1,7 @@
 # Tests of the flow `joiner`.
 scenario: Card and accounts are prepared, and reception hands over the card on the first day
 given:
-  resources: [ ../flows/joiner.yaml, ../settings/joiner.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/joiner.yaml, ../registers/joiner.yaml, ../settings/joiner.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
   site: hq
 when:
   - start: { flow: joiner, input: { site: hq, person: anna@example.com, firstDay: '2026-11-25' } }
@@ -17,7 +17,7 @@ expect:
 ---
 scenario: The ticket is refused and HR does nothing; the first day does not wait for either
 given:
-  resources: [ ../flows/joiner.yaml, ../settings/joiner.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/joiner.yaml, ../registers/joiner.yaml, ../settings/joiner.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
   site: hq
   responses: [ { function: tickets.create, error: validation } ]
 when:
@@ -30,7 +30,7 @@ expect:
 ---
 scenario: The employee does not come; HR names another day, and then gives up
 given:
-  resources: [ ../flows/joiner.yaml, ../settings/joiner.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/joiner.yaml, ../registers/joiner.yaml, ../settings/joiner.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
   site: hq
 when:
   - start: { flow: joiner, input: { site: hq, person: anna@example.com, firstDay: '2026-11-25' } }

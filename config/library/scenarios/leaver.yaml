@@ -1,7 +1,7 @@
 # Tests of the flow `leaver`.
 scenario: The card opens until the end of the last day, and then accounts and property are dealt with
 given:
-  resources: [ ../flows/leaver.yaml, ../settings/leaver.yaml, ../access-rule.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/leaver.yaml, ../registers/leaver.yaml, ../settings/leaver.yaml, ../access-rule.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
   site: hq
 when:
   - start: { flow: leaver, input: { site: hq, person: anna@example.com, manager: max@example.com, lastDay: '2026-11-24' } }
@@ -19,7 +19,7 @@ expect:
 ---
 scenario: Somebody must leave before their last day; the card ends although the ticket is refused and no one answers
 given:
-  resources: [ ../flows/leaver.yaml, ../settings/leaver.yaml, ../access-rule.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/leaver.yaml, ../registers/leaver.yaml, ../settings/leaver.yaml, ../access-rule.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
   site: hq
   responses: [ { function: tickets.create, error: validation } ]
 when:
@@ -33,7 +33,7 @@ expect:
 ---
 scenario: The last day is corrected, and HR asks for a laptop that is not returned
 given:
-  resources: [ ../flows/leaver.yaml, ../settings/leaver.yaml, ../access-rule.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
+  resources: [ ../flows/leaver.yaml, ../registers/leaver.yaml, ../settings/leaver.yaml, ../access-rule.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
   site: hq
 when:
   - start: { flow: leaver, input: { site: hq, person: anna@example.com, manager: max@example.com, lastDay: '2026-12-31' } }

@@ -1,7 +1,7 @@
 # Tests of the flow `lost-badge`.
 scenario: The lost card is blocked at once, and its owner gets a badge for the day
 given:
-  resources: [ ../flows/lost-badge.yaml, ../settings/lost-badge.yaml, ../access-rule.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/lost-badge.yaml, ../registers/lost-badge.yaml, ../settings/lost-badge.yaml, ../access-rule.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   site: hq
 when:
   - start: { flow: lost-badge, input: { site: hq, person: anna@example.com, card: '8165538' } }
@@ -16,7 +16,7 @@ expect:
 ---
 scenario: 'Somebody uses a lost card before reception has answered: a guard goes there each time'
 given:
-  resources: [ ../flows/lost-badge.yaml, ../settings/lost-badge.yaml, ../access-rule.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/lost-badge.yaml, ../registers/lost-badge.yaml, ../settings/lost-badge.yaml, ../access-rule.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   site: hq
 when:
   - start: { flow: lost-badge, input: { site: hq, person: anna@example.com } }
@@ -31,7 +31,7 @@ expect:
 ---
 scenario: 'The badge for the day is lost too, and its owner does not come: it stays blocked'
 given:
-  resources: [ ../flows/lost-badge.yaml, ../settings/lost-badge.yaml, ../access-rule.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/lost-badge.yaml, ../registers/lost-badge.yaml, ../settings/lost-badge.yaml, ../access-rule.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   site: hq
 when:
   - start: { flow: lost-badge, input: { site: hq, person: anna@example.com } }
@@ -47,7 +47,7 @@ expect:
 ---
 scenario: 'The wrong person asks for a replacement: a guard comes, and no badge is made'
 given:
-  resources: [ ../flows/lost-badge.yaml, ../settings/lost-badge.yaml, ../access-rule.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/lost-badge.yaml, ../registers/lost-badge.yaml, ../settings/lost-badge.yaml, ../access-rule.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   site: hq
 when:
   - start: { flow: lost-badge, input: { site: hq, person: anna@example.com } }
@@ -61,7 +61,7 @@ expect:
 ---
 scenario: 'The day badge cannot be sent: reception prints it'
 given:
-  resources: [ ../flows/lost-badge.yaml, ../settings/lost-badge.yaml, ../access-rule.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/lost-badge.yaml, ../registers/lost-badge.yaml, ../settings/lost-badge.yaml, ../access-rule.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   site: hq
   responses: [ { function: notify.send, error: communication } ]
 when:
@@ -75,7 +75,7 @@ expect:
 ---
 scenario: 'The number is mistyped: all cards of the person are suspended, and reception sees why'
 given:
-  resources: [ ../flows/lost-badge.yaml, ../settings/lost-badge.yaml, ../access-rule.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
+  resources: [ ../flows/lost-badge.yaml, ../registers/lost-badge.yaml, ../settings/lost-badge.yaml, ../access-rule.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   site: hq
 when:
   - start: { flow: lost-badge, input: { site: hq, person: anna@example.com, card: '8165583' } }
