@@ -14,6 +14,10 @@ const RESOURCES: &str = "
 ---
 { kind: person, id: gus, roles: [ guard ] }
 ---
+{ kind: person, id: anna@example.com }
+---
+{ kind: person, id: max@example.com }
+---
 document: { dsl: '1.0.3', namespace: it, name: task, version: '1.0.0' }
 do:
   - ask:
