@@ -14,6 +14,8 @@ mod settings;
 mod site_scope;
 mod terminal;
 mod test;
+#[cfg(test)]
+mod untidy_input_tests;
 
 use super::client::Connection;
 use super::error::usage_error;

@@ -59,6 +59,18 @@ impl Responses {
         Self { rules: rules.filter_map(|(at, rule)| Rule::read(rule, &join(pointer, at), diagnostics)).collect() }
     }
 
+    /// Makes every call like this one fail, whatever the other rules say.
+    pub fn refuse(&mut self, call: &FunctionCall, problem: Problem) {
+        let (function, task) = (Some(call.function.clone()), Some(call.task.clone()));
+        self.rules
+            .insert(0, Rule { function, task, with: Value::Null, outcome: RuleOutcome::Error(problem), after_ms: 0, remaining: None });
+    }
+
+    /// Whether a rule makes a call fail, or leaves it without a response.
+    pub fn has_faults(&self) -> bool {
+        self.rules.iter().any(|rule| !matches!(rule.outcome, RuleOutcome::Response(_)))
+    }
+
     /// The response of the first matching rule, which counts as one use of the rule. `None`: no rule matches.
     pub fn pick(&mut self, call: &FunctionCall) -> Option<Response> {
         let rule = self.rules.iter_mut().find(|rule| rule.remaining != Some(0) && rule.matches(call))?;

@@ -12,6 +12,5 @@ mod visits;
 pub use expectations::Mismatch;
 pub(in crate::flow_test) use expectations::{calling_task, status};
 pub use parser::{Action, Given, PersonAction, Scenario, Step, default_clock, read, schema};
-pub(in crate::flow_test) use runner::ScenarioRun;
-pub use runner::{ScenarioResult, run};
+pub use runner::{ScenarioResult, ScenarioRun, run};
 pub(in crate::flow_test) use view::{expression_input, status_name, trace};

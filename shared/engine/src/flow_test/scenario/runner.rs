@@ -54,8 +54,9 @@ pub fn run(scenario: &Scenario, world: World) -> ScenarioResult {
     ScenarioResult { mismatches, trace, log: run.world.log }
 }
 
+/// A scenario that is played step by step. A clone continues on its own.
 #[derive(Clone)]
-pub(in crate::flow_test) struct ScenarioRun {
+pub struct ScenarioRun {
     pub world: World,
     pub environment: Environment,
     /// Instances by their name in the scenario.
