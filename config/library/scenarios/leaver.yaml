@@ -31,14 +31,15 @@ expect:
   at: [ escort, endLogin, closeAccounts, collect ]
   status: incident
 ---
-scenario: The last day is corrected, and HR asks for a laptop that is not returned
+scenario: The last day is corrected, the manager answers late, and HR asks for a laptop that is not returned
 given:
   resources: [ ../flows/leaver.yaml, ../registers/leaver.yaml, ../settings/leaver.yaml, ../access-rule.yaml, ../resources.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../pools.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
   site: hq
 when:
   - start: { flow: leaver, input: { site: hq, person: anna@example.com, manager: max@example.com, lastDay: '2026-12-31' } }
   - entry: { action: correct, values: { lastDay: '2026-11-23' } }
-  - wait: P1D
+  - wait: P15D
+  - expect: { workItems: [ { to: 'role:hr' }, { to: 'user:max@example.com', added: [ 'role:hr' ] } ] }
   - person: { who: max@example.com, checks: [ ok, ok, not-ok ] }
 expect:
   entry: { values: { missing: Laptop and phone } }

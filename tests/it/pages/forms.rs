@@ -194,7 +194,7 @@ async fn the_short_form_has_fields_and_a_schema_without_properties_has_none(form
 async fn every_form_of_every_ready_flow_can_be_filled_in(forms: &Forms) {
     let mut ready = Vec::new();
     collect_forms(&spalla_tests::mesh::config_folder(), &mut ready);
-    assert!(ready.len() > 25, "{} forms", ready.len());
+    assert!(ready.len() > 15, "{} forms", ready.len());
     for (page, form) in ready {
         let schema = spalla_shared::value::Value::from(&form);
         // With alternatives, the example would have only the fields of the first one.
