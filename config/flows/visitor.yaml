@@ -490,6 +490,15 @@ do:
           - noteMissingRow:
               call: audit.note
               with: { subject: '${ $context.reference }', text: the row in the visitor register is missing }
+          - tellOperators:
+              try:
+                - send:
+                    call: notify.send
+                    with:
+                      to: role:operator
+                      template: workbook-row-missing
+                      data: { workbook: '${ $settings.workbook }', visit: '${ $context.reference }' }
+              catch: { do: [ notSent: { set: { delivered: false } } ] }
       output: { as: $input }
   - announce:
       emit:

@@ -47,7 +47,7 @@ key: email
 editors: [ reception ]
 fields: [ { name: email, type: email, title: Address }, { name: shot, type: day, title: Vaccinated until } ]`);
 
-  await company.command("badge", "add", "nora", "--card", NURSES_CARD);
+  await company.command("badge", "give", "nora", "--card", NURSES_CARD);
 
   await olive.open("/settings");
   await olive.follow("Kinds of visit");
