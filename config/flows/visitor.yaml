@@ -497,7 +497,7 @@ do:
                     with:
                       to: role:operator
                       template: workbook-row-missing
-                      data: { workbook: '${ $settings.workbook }', visit: '${ $context.reference }' }
+                      data: { text: '${ "The visit \($context.reference) could not be added to the workbook \($settings.workbook)." }' }
               catch: { do: [ notSent: { set: { delivered: false } } ] }
       output: { as: $input }
   - announce:
