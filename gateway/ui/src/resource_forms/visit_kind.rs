@@ -23,9 +23,12 @@ pub async fn sections(client: &Client, title: Field) -> Result<Vec<(&'static str
         Field::at("/approval", Select).one_of("form-approval-", &["always", "walk-ins", "never"]),
         Field::at("/at_tablet", Check),
     ];
+    // An area often has the name of its door.
+    let detail = Some(crate::translations::text(&client.language, "form-visit-kinds-area", &[]));
+    let areas = named("area").await.into_iter().map(|area| Choice { detail: detail.clone(), ..area });
     let pass = vec![
         Field::at("/schedule", Select).choices("", named("schedule").await),
-        Field::at("/opens", Checks).choices("", named("area").await.into_iter().chain(door_choices(client).await?)),
+        Field::at("/opens", Checks).choices("", areas.chain(door_choices(client).await?)),
     ];
     let columns = vec![
         Field::new("label", "/title", Text),

@@ -64,7 +64,7 @@ pub struct VisitQuery {
     pub visitor: Option<String>,
     /// Part of the name of a visitor: of each visitor with such a name, only the visit that was entered last. No deliveries.
     pub returning: Option<String>,
-    /// The id of a visit: those with the same building, host and start.
+    /// The id of a visit: those with the same building, host, kind and start.
     pub group: Option<String>,
     /// Default 100, at most 1,000.
     pub limit: Option<usize>,
@@ -98,7 +98,7 @@ pub struct VisitResponse {
     /// Number of other visits of this visitor that the caller can see.
     #[serde(default)]
     pub other_visits: usize,
-    /// Number of visits with this building, host and start that are not over.
+    /// Number of visits with this building, host, kind and start that are not over.
     #[serde(default)]
     pub group_len: usize,
     /// This gateway has no contact with the building, so the visit may be outdated.

@@ -109,7 +109,8 @@ fn select_now(app: &App, rights: &Rights, query: &VisitQuery, limit: Option<usiz
 
 /// People who are invited together, from a list or by a flow, have these in common.
 pub(super) fn is_same_group(one: &Visit, other: &Visit) -> bool {
-    (&one.site, &one.host, one.from) == (&other.site, &other.host, other.from)
+    let [kind, other_kind] = [one, other].map(|visit| visit.journey.as_ref().and_then(|journey| journey.visit_kind.as_ref()));
+    (&one.site, &one.host, one.from, kind) == (&other.site, &other.host, other.from, other_kind)
 }
 
 /// The stubs that can be selected, if the query names something that all of them have.
