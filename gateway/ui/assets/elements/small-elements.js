@@ -58,8 +58,10 @@ function restoreTyped() {
 restoreTyped();
 
 // The draft of a flow has done its work once it is deployed, or waits for approval: see builder/draft.js.
-if (location.pathname === "/flows" && ["flow-deployed", "settings-pending"].includes(new URLSearchParams(location.search).get("done"))) {
-  localStorage.removeItem(sessionStorage.getItem("spalla-sent-draft"));
+// Only the page that follows the form can confirm that. After a login page, the same words are about another change.
+if (location.pathname !== "/flows/edit") {
+  const isDone = ["flow-deployed", "settings-pending"].includes(new URLSearchParams(location.search).get("done"));
+  if (isDone) localStorage.removeItem(sessionStorage.getItem("spalla-sent-draft"));
   sessionStorage.removeItem("spalla-sent-draft");
 }
 

@@ -1,6 +1,6 @@
 // The controls for the arguments of a call: a picker where the table in functions.js names one, and otherwise what the schema asks for.
 
-import { checkbox, duration, grouped, labelled, line, lines, select, severalOf, yaml } from "./controls.js";
+import { checkbox, duration, grouped, labelled, line, lines, required, select, severalOf, yaml } from "./controls.js";
 import { isExpression, writeParts } from "./expressions.js";
 import { MAIN_ARGUMENTS, pickerOf } from "./functions.js";
 import { iconButton, knownWord, make, word } from "./page.js";
@@ -26,15 +26,15 @@ export function argumentControls(form) {
   const given = step.main.with ?? {};
   if (!isObject(given)) return { main: [yaml(form.bindMain(["with"], word("arguments")))], more: [] };
   const schema = scope.argumentsOf(step);
-  const required = schema.required ?? [];
-  const first = [...(MAIN_ARGUMENTS[step.call] ?? []), ...required, ...((schema.oneOf ?? schema.anyOf)?.[0].required ?? [])];
+  const needed = schema.required ?? [];
+  const first = [...(MAIN_ARGUMENTS[step.call] ?? []), ...needed, ...((schema.oneOf ?? schema.anyOf)?.[0].required ?? [])];
   const names = [...new Set([...first, ...Object.keys(schema.properties)])].filter((name) => name in schema.properties);
   const isMain = (/** @type {string} */ name) => {
     if (name === "template") return false;
     return first.includes(name) || form.openedWith.includes(name) || (!MAIN_ARGUMENTS[step.call] && !["array", "object"].includes(schema.properties[name].type));
   };
   const control = (/** @type {string} */ name) => {
-    const made = argumentControl(form, [name], schema.properties[name], required.includes(name));
+    const made = argumentControl(form, [name], schema.properties[name], needed.includes(name));
     made.dataset.argument = name;
     return made;
   };
@@ -52,8 +52,7 @@ function argumentControl(form, path, schema, isRequired) {
   const { step, scope } = form;
   const name = path[path.length - 1];
   const bound = form.bindMain(["with", ...path], argumentTitle(step.call, name, schema));
-  // An emptied argument keeps its place in the text.
-  const binding = isRequired ? { ...bound, write: (/** @type {Value} */ value = "", isTyping = false) => bound.write(value, isTyping) } : bound;
+  const binding = isRequired ? required(bound) : bound;
   if (binding.value === "") binding.value = undefined;
   const isCatalogue = scope.installation.functions.has(step.call);
   const picker = isCatalogue ? pickerOf(step.call, name) : "";

@@ -18,6 +18,15 @@ import { inline } from "./yaml-writer.js";
  */
 
 /**
+ * A value that keeps its place in the text while it is empty.
+ * @param {Binding} binding
+ * @returns {Binding}
+ */
+export function required(binding) {
+  return { ...binding, value: binding.value === "" ? undefined : binding.value, write: (value = "", isTyping = false) => binding.write(value, isTyping) };
+}
+
+/**
  * A control with its label.
  * @param {{ id: string, label: string }} binding
  * @param {Child[]} children

@@ -1,4 +1,4 @@
-// Keeps the text in the editor in this browser until it is deployed, for each user and flow.
+// Keeps the text in the editor in this browser until it is deployed: for each user, flow, and version that it is based on.
 
 import { icon, make, word } from "./page.js";
 
@@ -12,52 +12,53 @@ const SENT = "spalla-sent-draft";
 export function keepDraft(page, notice) {
   const { editor, field, form, dataset } = page;
   const fields = new FormData(form);
-  const [opened, newest] = [fields.get("flow"), fields.get("newest")];
-  const subject = dataset.name || `new:${new URLSearchParams(location.search).get("from") ?? ""}`;
-  // The answer to a refused deployment has the draft as its text, and no longer names the ready flow that it is a copy of.
-  const isAnswer = "unsaved" in dataset;
-  const key = (isAnswer && sessionStorage.getItem(SENT)) || `spalla-draft:${dataset.user}:${subject}`;
+  const address = new URL(location.href);
+  const subject = dataset.name || `new:${address.searchParams.get("from") ?? ""}`;
+  const prefix = `spalla-draft:${JSON.stringify([dataset.mesh, dataset.user, subject])}:`;
+  const key = `${prefix}${String(fields.get("flow")).split(":").at(-1)} ${fields.get("newest")}`;
+  const sent = sessionStorage.getItem(SENT);
   sessionStorage.removeItem(SENT);
-  const stored = isAnswer ? null : read(key);
 
   const save = () => {
     try {
-      if (page.isEdited()) localStorage.setItem(key, JSON.stringify({ text: editor.getValue(), opened, newest }));
+      if (page.isEdited()) localStorage.setItem(key, editor.getValue());
       else localStorage.removeItem(key);
+      return true;
     } catch {
       notice.replaceChildren(make("p", { class: "banner warn", role: "alert" }, icon("triangle-alert"), make("span", {}, word("draft-not-kept"))));
+      return false;
     }
   };
-  const button = (/** @type {string} */ label, /** @type {() => string} */ text) => {
+  const button = (/** @type {string} */ label, /** @type {() => void} */ act) => {
     const onclick = () => {
-      notice.replaceChildren();
-      editor.setValue(text());
-      save();
+      made.parentElement?.remove();
+      act();
     };
-    return make("button", { type: "button", class: "small", onclick }, word(label));
+    const made = make("button", { type: "button", class: "small", onclick }, word(label));
+    return made;
+  };
+  const offer = (/** @type {string} */ other) => {
+    const use = () => {
+      editor.setValue(localStorage.getItem(other) ?? editor.getValue());
+      if (save()) localStorage.removeItem(other);
+    };
+    const sentence = word("draft-outdated", { version: other.slice(prefix.length).split(" ")[0] });
+    const buttons = [button("draft-use", use), button("draft-discard", () => localStorage.removeItem(other))];
+    notice.append(make("p", { class: "banner warn" }, icon("history"), make("span", {}, sentence), ...buttons));
   };
 
-  if (stored && stored.text !== editor.getValue()) {
-    const isCurrent = stored.opened === opened && stored.newest === newest;
-    if (isCurrent) editor.setValue(stored.text);
-    const discard = button("draft-discard", () => (isCurrent ? field.defaultValue : editor.getValue()));
-    const sentence = isCurrent ? word("draft-restored") : word("draft-outdated", { version: String(stored.opened).split(":").at(-1) ?? "" });
-    const restore = !isCurrent && button("draft-use", () => stored.text);
-    notice.replaceChildren(make("p", { class: isCurrent ? "banner" : "banner warn" }, icon("history"), make("span", {}, sentence), restore, discard));
+  const stored = localStorage.getItem(key);
+  if ("unsaved" in dataset) {
+    // The answer to a check or a refusal has the draft as its text. A reload must not bring that text back over later edits.
+    address.searchParams.delete("shown");
+    history.replaceState(null, "", address);
+    if (sent?.startsWith(prefix) && save() && sent !== key) localStorage.removeItem(sent);
+  } else if (stored !== null && stored !== editor.getValue()) {
+    editor.setValue(stored);
+    const discard = button("draft-discard", () => editor.setValue(field.defaultValue));
+    notice.append(make("p", { class: "banner" }, icon("history"), make("span", {}, word("draft-restored")), discard));
   }
-  if (isAnswer) save();
+  Object.keys(localStorage).filter((other) => other.startsWith(prefix) && other !== key).sort().forEach(offer);
   editor.on("changes", save);
   form.addEventListener("submit", () => page.isEdited() && sessionStorage.setItem(SENT, key));
-}
-
-/**
- * @param {string} key
- * @returns {{ text: string, opened: string, newest: string } | null}
- */
-function read(key) {
-  try {
-    return JSON.parse(localStorage.getItem(key) ?? "null");
-  } catch {
-    return null;
-  }
 }

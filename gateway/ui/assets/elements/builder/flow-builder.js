@@ -45,6 +45,8 @@ export class FlowBuilder extends HTMLElement {
   #earlier = [];
   /** The control of the last edit, if it was typed. One undo takes back all that was typed there. @type {string | undefined} */
   #typedIn;
+  /** The control of the last edit, if each of its values replaces the one before: see `Edit`. @type {string | undefined} */
+  #triedIn;
 
   /** @param {import("../yaml-editor.js").Editor} editor */
   async start(editor) {
@@ -111,19 +113,22 @@ export class FlowBuilder extends HTMLElement {
     const known = () => JSON.stringify(this.#installation.lists.registers.map(({ name, title, fields }) => [name, title, fields]));
     const before = known();
     await this.#installation.loadRegisters();
-    if (known() !== before) this.#draw();
+    if (known() === before) return;
+    this.#triedIn = undefined;
+    this.#draw();
   }
 
   /**
    * @param {(text: FlowText) => FlowText} edit
-   * @param {string} [typedIn]
+   * @param {import("./step-form.js").Edit} [how]
    * @param {Path | undefined | null} [selected] After the edit; `null` for none.
    */
-  #change(edit, typedIn, selected = this.#selected) {
+  #change(edit, { typedIn, triedIn } = {}, selected = this.#selected) {
     if (!this.#mayEdit) return false;
+    const base = triedIn !== undefined && triedIn === this.#triedIn ? this.#earlier.at(-1) : undefined;
     let changed;
     try {
-      changed = edit(this.#text);
+      changed = edit(base ? new FlowText(base.text) : this.#text);
     } catch (error) {
       if (!(error instanceof EditRefused)) throw error;
       // A text area says itself that its YAML is unfinished.
@@ -131,8 +136,10 @@ export class FlowBuilder extends HTMLElement {
       if (!typedIn) this.#draw();
       return false;
     }
-    if (!typedIn || typedIn !== this.#typedIn) this.#remember();
+    const isContinued = triedIn ? Boolean(base) : typedIn !== undefined && typedIn === this.#typedIn;
+    if (!isContinued) this.#remember();
     this.#typedIn = typedIn;
+    this.#triedIn = triedIn;
     this.#selected = selected ?? undefined;
     this.#write(changed, Boolean(typedIn));
     return true;
@@ -161,28 +168,35 @@ export class FlowBuilder extends HTMLElement {
 
   #remember() {
     this.#earlier = [...this.#earlier.slice(1 - UNDO_MAX), { text: this.#text.text, selected: this.#selected }];
+    this.#endEdit();
+  }
+
+  #endEdit() {
     this.#typedIn = undefined;
+    this.#triedIn = undefined;
   }
 
   #undo() {
     const last = this.#earlier.pop();
     if (!last) return;
     this.#selected = last.selected;
-    this.#typedIn = undefined;
+    this.#endEdit();
     this.#write(new FlowText(last.text), false);
     if (!this.contains(document.activeElement) || this.#earlier.length === 0) this.#focusCard(this.#selected);
   }
 
   /** @type {import("./step-form.js").Change} */
-  #changeStep = (edit, typedIn) => {
+  #changeStep = (edit, how = {}) => {
     const at = /** @type {Path} */ (this.#selected);
     return this.#change((text) => {
       const step = stepAt(text.value, at);
       const changed = edit(text, step);
+      // A mapping goes with its last key, and the form would then write into the next step.
+      if (how.typedIn !== SOURCE_ID && stepAt(changed.value, at).name !== step.name) throw new EditRefused();
       // The steps for a failure are shown when the form has added them.
       if (stepAt(changed.value, at).lists.length > step.lists.length) this.#unfolded.add(foldKey(step));
-      return typedIn === SOURCE_ID ? changed : this.#named(changed, at);
-    }, typedIn);
+      return how.typedIn === SOURCE_ID ? changed : this.#named(changed, at);
+    }, how);
   };
 
   /**
@@ -250,7 +264,7 @@ export class FlowBuilder extends HTMLElement {
   /** @param {Path} at */
   #open(at) {
     this.#selected = at;
-    this.#typedIn = undefined;
+    this.#endEdit();
     this.#openedWith = Object.keys(stepAt(this.#text.value, at).main.with ?? {});
     this.#panel.replaceChildren();
     this.#draw();
@@ -289,7 +303,7 @@ export class FlowBuilder extends HTMLElement {
     if (this.hasAttribute("aria-busy")) return;
     const isFlow = isObject(this.#text.value);
     if (this.#selected && valueAt(this.#text.value, this.#selected) === undefined) this.#selected = undefined;
-    const head = isFlow ? drawHead(this.#scope, !this.dataset.name, (edit, typedIn) => this.#change(edit, typedIn)) : [];
+    const head = isFlow ? drawHead(this.#scope, !this.dataset.name, (edit, typedIn) => this.#change(edit, { typedIn })) : [];
     redraw(this.#head, [isFlow && make("fieldset", { class: "two-fields card", disabled: !this.#mayEdit }, ...head)]);
     this.#drawForm();
     this.#drawColumn();

@@ -328,21 +328,32 @@ export class FlowText {
   }
 
   /**
-   * The whole lines of an item of a block, with the comments directly above it, and without the last line break.
+   * The whole lines of an item of a block, without the last line break. It has the comments directly above it, and those below it that are
+   * indented further than its dash, such as an argument that is commented out.
    * @param {Node} list
    * @param {number} index
    * @returns {[number, number]}
    */
   #lines(list, index) {
     const dash = this.#dash(list, index);
-    const earliest = index > 0 ? this.#span(list.items[index - 1])[1] : 0;
+    const earliest = index > 0 ? this.#itemEnd(list, index - 1) : 0;
     let start = dash - this.#column(dash);
     while (start > earliest) {
       const above = start - 1 - this.#column(start - 1);
       if (above < earliest || !this.text.slice(above, start).trimStart().startsWith("#")) break;
       start = above;
     }
-    return [start, this.#lineEnd(this.#span(list.items[index])[1])];
+    return [start, this.#itemEnd(list, index)];
+  }
+
+  /**
+   * @param {Node} list
+   * @param {number} index
+   */
+  #itemEnd(list, index) {
+    const end = this.#lineEnd(this.#span(list.items[index])[1]);
+    const deeperComments = new RegExp(`^(?:\\n {${this.#column(this.#dash(list, index)) + 1},}#.*)*`);
+    return end + (deeperComments.exec(this.text.slice(end))?.[0].length ?? 0);
   }
 
   /**

@@ -48,7 +48,7 @@ export function withTitle(text, title, scope, isNew) {
   const titled = text.set(["document", "title"], title);
   const stem = asciiWords(title ?? "").join("-").slice(0, NAME_LENGTH_MAX).replace(/-$/, "");
   if (!isNew || stem === "") return titled;
-  const taken = scope.installation.lists.flows.filter(({ namespace }) => namespace === text.value.document.namespace).map(({ name }) => name);
+  const taken = scope.installation.lists.flows.filter(({ namespace }) => namespace === titled.value.document.namespace).map(({ name }) => name);
   let name = stem;
   for (let number = 2; taken.includes(name); number++) name = `${stem}-${number}`;
   return titled.set(["document", "name"], name);

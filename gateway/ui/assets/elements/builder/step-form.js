@@ -2,11 +2,11 @@
 
 import { TIME_TYPES, argumentControls } from "./arguments.js";
 import { conditionControl } from "./conditions.js";
-import { duration, grouped, labelled, line, select, sourceText } from "./controls.js";
+import { duration, grouped, labelled, line, required, select, sourceText } from "./controls.js";
 import { readParts, writeParts } from "./expressions.js";
 import { CARDS, cardOf, newTask } from "./functions.js";
 import { icon, make, word } from "./page.js";
-import { allSteps, freeName, rewrap, stageOf, stepsIn } from "./steps.js";
+import { KINDS, allSteps, freeName, rewrap, stageOf, stepsIn } from "./steps.js";
 import { casesOf, functionTitle, targetTitle, titleOf } from "./summaries.js";
 import { isEqual, isObject, sentenceCase, valueAt, withValue } from "./values.js";
 
@@ -15,11 +15,18 @@ import { isEqual, isObject, sentenceCase, valueAt, withValue } from "./values.js
 /** @typedef {import("./steps.js").Step} Step */
 /** @typedef {import("./controls.js").Binding} Binding */
 /** @typedef {import("./flow-text.js").FlowText} FlowText */
-/** @typedef {(edit: (text: FlowText, step: Step) => FlowText, typedIn?: string) => boolean} Change `typedIn`: the id of a control. */
+/**
+ * @typedef {object} Edit How an edit was made, by the id of its control.
+ * @property {string} [typedIn] The form is not redrawn.
+ * @property {string} [triedIn] The edit takes the place of the one before it in this control. Arrow keys choose each value of a list on
+ *   their way, and what one of them has removed must come back with the next.
+ */
+/** @typedef {(edit: (text: FlowText, step: Step) => FlowText, how?: Edit) => boolean} Change */
 
 export const SOURCE_ID = "step-source";
 const RETRY = { delay: "PT1M", limit: { attempt: { count: 3 } } };
-const KEPT_WITH_ANOTHER_ACTION = ["if", "metadata", "then", "timeout"];
+// What is made of the result of one action means nothing for another.
+const OF_THE_ACTION = [...KINDS, "with", "output", "export"];
 
 export class Form {
   /**
@@ -51,7 +58,7 @@ export class Form {
       this.text.isShared(step.at) && make("p", { class: "banner small" }, icon("link"), make("span", {}, word("shared"))),
       call.startsWith("entry.wait") && !scope.register && make("p", { class: "banner warn small" }, icon("info"), make("span", {}, word("needs-register"))),
       isText ? this.#source() : step.action !== undefined && this.#action(),
-      kind === "wait" && duration(this.bindMain(["wait"], word("how-long")), [], scope.describe(step.main.wait)),
+      kind === "wait" && duration(required(this.bindMain(["wait"], word("how-long"))), [], scope.describe(step.main.wait)),
       ...(kind === "switch" ? this.#cases() : main),
       more.length > 0 && folded("more", word("more"), ...more),
       kind === "call" && this.#results(),
@@ -82,7 +89,7 @@ export class Form {
    */
   #bind(name, label, pathOf) {
     const id = `step-${name.replace(/\s/g, "_")}`;
-    const write = (/** @type {Value} */ value, isTyping = false) => this.change((text, step) => text.set(pathOf(step), value), isTyping ? id : undefined);
+    const write = (/** @type {Value} */ value, isTyping = false) => this.change((text, step) => text.set(pathOf(step), value), isTyping ? { typedIn: id } : {});
     return { id, label, value: valueAt(this.scope.flow, pathOf(this.step)), write };
   }
 
@@ -97,7 +104,9 @@ export class Form {
     const operations = systems.flatMap(({ name, title, operations = {} }) => Object.keys(operations).map((operation) => choice(`${name}.${operation}`, title)));
     const others = [...scope.installation.functions.keys()].filter((call) => cardOf(call) === "system").map((call) => choice(call, "Spalla"));
     const choices = card === "system" ? [...operations, ...others] : CARDS[card].calls.map((call) => choice(call));
-    const binding = { id: "step-action", label: word("action"), value: current, write: (/** @type {string} */ call) => this.change((text, one) => this.#withAction(text, one, call)) };
+    const id = "step-action";
+    const write = (/** @type {string} */ call) => this.change((text, one) => (call === one.action ? text : this.#withAction(text, one, call)), { triedIn: id });
+    const binding = { id, label: word("action"), value: current, write };
     const lacksSystems = current === "" && operations.length === 0;
     return labelled(binding, select(binding, choices, { empty: null, current: functionTitle(current, scope) }), lacksSystems && make("p", { class: "hint" }, word("no-systems")));
   }
@@ -115,8 +124,7 @@ export class Form {
     const renamed = step.call.startsWith("human.") ? { title: given.question, question: given.title, ...given } : given;
     const kept = Object.entries(renamed).filter(([name, value]) => name in properties && value !== undefined);
     if (kept.length > 0) task.with = { ...task.with, ...Object.fromEntries(kept) };
-    // What is exported from the result of one function means nothing for another.
-    const rest = Object.entries(step.main).filter(([key]) => KEPT_WITH_ANOTHER_ACTION.includes(key) && !(key === "then" && step.action === "refuse"));
+    const rest = Object.entries(step.main).filter(([key]) => !OF_THE_ACTION.includes(key) && !(key === "then" && step.action === "refuse"));
     const main = { ...Object.fromEntries(rest), ...task };
     return text.set(step.path, step.main === step.task ? main : rewrap({ ...step, main }, {}, call === "wait" ? undefined : step.task.catch));
   }
@@ -191,7 +199,7 @@ export class Form {
         const changed = withValue(typeof milestone === "string" ? { title: milestone } : milestone, [key], value);
         const isOnlyTitle = changed && Object.keys(changed).join() === "title" && !isObject(milestone);
         return text.set(path, isOnlyTitle ? changed.title : changed);
-      }, isTyping ? id : undefined);
+      }, isTyping ? { typedIn: id } : {});
       return { id, label, value: stage[key], write };
     };
     const title = bind("title", word("stage"));
@@ -215,8 +223,8 @@ export class Form {
     const write = (/** @type {string} */ mode) => this.change((text, one) => {
       const note = { call: "audit.note", with: { subject: "${ $workflow.id }", text: writeParts([word("failed-note", { step: titleOf(one, scope) })]) } };
       const chosen = { retry: { retry: RETRY }, "go-on": { do: [{ [`${one.name}Failed`]: note }] } }[mode];
-      return text.set(one.path, rewrap(one, one.saves, chosen));
-    });
+      return mode === failureMode(one.task.catch) ? text : text.set(one.path, rewrap(one, one.saves, chosen));
+    }, { triedIn: "step-failure" });
     // Repeating a question or an opening is for a person to decide.
     const mayRetry = Boolean(scope.operation(step.call)) && !scope.operation(step.call).opens;
     const choices = ["stop", ...(mayRetry ? ["retry"] : []), "go-on"].map((mode) => ({ value: mode, title: word(`failure-${mode}`) }));
@@ -225,7 +233,7 @@ export class Form {
   }
 
   #source() {
-    const apply = (/** @type {string} */ typed) => this.change((text, step) => text.withSource(step.at, typed), SOURCE_ID);
+    const apply = (/** @type {string} */ typed) => this.change((text, step) => text.withSource(step.at, typed), { typedIn: SOURCE_ID, triedIn: SOURCE_ID });
     return sourceText({ id: SOURCE_ID, label: word("source-label") }, this.text.source(this.step.at), apply);
   }
 }

@@ -25,7 +25,7 @@ import { asciiWords, isEqual, isObject, valueAt } from "./values.js";
  */
 
 // `for` has a `do` too.
-const KINDS = ["call", "for", "try", "fork", "switch", "do", "wait", "listen", "emit", "set", "raise", "run"];
+export const KINDS = ["call", "for", "try", "fork", "switch", "do", "wait", "listen", "emit", "set", "raise", "run"];
 const MILESTONE = ["metadata", "spalla/milestone"];
 // These stay with the step when its call moves inside.
 const OUTER_KEYS = ["if", "metadata", "then"];
