@@ -24,8 +24,8 @@ const FIELDS = [
   { label: "Ordered", type: "number", details: "kg", is_later: true },
   { label: "Gross", type: "number", details: "kg", is_later: true },
   { label: "Tare", type: "number", details: "kg", is_later: true },
-  { label: "Net", type: "number", details: "kg", formula: ".gross - .tare" },
-  { label: "Deviation", type: "number", details: "%", formula: "(.net - .ordered) * 100 / .ordered" },
+  { label: "Net", details: "kg", formula: ["A − B", "Gross", "Tare"] },
+  { label: "Deviation", details: "%", formula: ["Deviation of A from B, in percent", "Net", "Ordered"] },
 ];
 
 let company, erp, helpdesk, twilio, yard, builder;
@@ -65,9 +65,10 @@ test("the process for lorries is built from an empty page", async () => {
   company.effort = { clicks: 0, fields: 0 };
   await page.open("/settings/registers/new");
   await enter(page, { title: "Lorry", owner: "stores" });
-  for (const [row, values] of FIELDS.entries()) {
+  for (const [row, { formula, ...values }] of FIELDS.entries()) {
     if ((await page.locator(`[name='label.${row}']`).count()) === 0) await page.locator("[data-add-row]").click();
     await enter(page, Object.fromEntries(Object.entries(values).map(([name, value]) => [`${name}.${row}`, value])));
+    if (formula) await builder.calculate(row, ...formula);
   }
   await send(page, "Save");
 
@@ -116,6 +117,7 @@ test("a step is added while twenty lorries are in the yard, and each of them tak
 
   await builder.open("?flow=my-company/lorry:1.0.0");
   await builder.add("Send a message", { Who: "Phone", Text: ["You have delivered ", { field: "Net" }, " kg"] }, "Exit: Open");
+  await builder.page.getByText("Running entries (20) take this version at their next stage. A new step lies ahead for 20 of them.").waitFor();
   await builder.deploy();
 
   for (const lorry of lorries) {

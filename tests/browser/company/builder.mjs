@@ -19,7 +19,7 @@ export class Builder {
   }
 
   titles() {
-    return this.page.locator(".step-open strong").allTextContents();
+    return this.page.locator(".step-list .step-open strong").allTextContents();
   }
 
   text() {
@@ -50,6 +50,13 @@ export class Builder {
     if (typeof part === "string") return control.focus().then(() => this.page.keyboard.insertText(part));
     await this.page.press(`Insert a field into “${label}”`, this.form);
     await this.form.locator(".field-menu:visible").getByRole("button", { name: part.field, exact: true }).click();
+  }
+
+  // In the form of a register.
+  async calculate(row, Calculation, A, B) {
+    await this.page.locator(`formula-field:has([name='formula.${row}']) button`).click();
+    for (const [name, label] of Object.entries({ Calculation, A, B })) await this.page.locator("#formula").getByLabel(name, { exact: true }).selectOption({ label });
+    await this.page.press("Use the formula");
   }
 
   async deploy() {

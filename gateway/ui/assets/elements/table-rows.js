@@ -65,5 +65,5 @@ function clear(row) {
     if (input.type === "checkbox") input.checked = false;
     else input.value = "";
   }
-  for (const field of row.querySelectorAll("attachment-field")) field.dispatchEvent(new Event("clear"));
+  for (const field of row.querySelectorAll("attachment-field, formula-field")) field.dispatchEvent(new Event("clear"));
 }
