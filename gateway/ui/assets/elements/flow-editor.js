@@ -2,6 +2,7 @@
 
 import { keepDraft } from "./builder/draft.js";
 import "./builder/flow-builder.js";
+import { word } from "./builder/page.js";
 import { sentenceOf } from "./builder/summaries.js";
 import { addCompletion } from "./flow-completion.js";
 import "./flow-diagram.js";
@@ -56,7 +57,11 @@ export class FlowEditor extends HTMLElement {
     if (!this.field.readOnly) keepDraft(this, /** @type {HTMLElement} */ (this.querySelector("[data-draft]")));
     this.builder.start(this.editor);
     for (const tab of this.querySelectorAll("[data-view]")) tab.addEventListener("click", () => this.showView(tab.getAttribute("data-view") ?? ""));
-    this.querySelector(".flow-bar .tabs")?.removeAttribute("hidden");
+    this.querySelector("[data-try]")?.addEventListener("click", () => {
+      const scenarios = /** @type {import("./flow-scenarios.js").FlowScenarios} */ (this.querySelector("flow-scenarios"));
+      if (this.builder.hidden || !this.builder.openUnfinished()) scenarios.tryAnew();
+    });
+    for (const control of this.querySelectorAll(".flow-bar :is(.tabs, [data-try])")) control.removeAttribute("hidden");
     this.showEdited();
     this.showView(sessionStorage.getItem(VIEW) ?? "steps");
   }
@@ -80,9 +85,9 @@ export class FlowEditor extends HTMLElement {
     this.querySelector("[data-edited]")?.toggleAttribute("hidden", !this.isEdited());
   }
 
-  /** @param {string} word */
-  text(word, value = "") {
-    return (this.dataset[word] ?? "").replace("%", value);
+  /** @param {string} key */
+  text(key, value = "") {
+    return (this.dataset[key] ?? "").replace("%", value);
   }
 
   async check() {
@@ -100,6 +105,7 @@ export class FlowEditor extends HTMLElement {
       this.marks = findings.filter(({ line }) => line > 0).slice(0, REMARKS_MAX).flatMap((finding) => this.remark(finding));
     });
     this.querySelector("[name=deploy] span")?.replaceChildren(result?.version ? this.text("deployAs", result.version) : this.text("deploy"));
+    this.showRunningEntries(result?.version ? result.running_entries : undefined);
     this.compare(result?.compared, result?.lines ?? []);
     // The list of findings has changed the height of the editor.
     this.editor.setSize();
@@ -108,6 +114,13 @@ export class FlowEditor extends HTMLElement {
     this.tasks = new Map(Object.entries(result.task_lines ?? {}).map(([task, line]) => [task, this.editor.getLineHandle(line - 1)]));
     this.diagram.draw(result.svg);
     this.follow();
+  }
+
+  /** @param {{ count: number, before_new_step: number } | undefined} entries Those that take the text when it is deployed. */
+  showRunningEntries(entries) {
+    const notice = this.querySelector("[data-running-entries]");
+    notice?.toggleAttribute("hidden", !entries);
+    if (entries) notice?.querySelector("span")?.replaceChildren(word("running-entries", { count: entries.count, reached: entries.before_new_step }));
   }
 
   /** @param {Finding} finding */

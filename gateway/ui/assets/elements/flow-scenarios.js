@@ -7,23 +7,40 @@ import { banner, element, request, yamlEditor } from "./yaml-editor.js";
 /** @typedef {{ scenario: string, ok: boolean, failures: Mismatch[], trace: string[], faults: Faults | null }} Played */
 /** @typedef {{ reference: string, name: string, deviations: string[] }} Point */
 
-class FlowScenarios extends HTMLElement {
+export class FlowScenarios extends HTMLElement {
   /** @type {import("./yaml-editor.js").Editor} */
   editor = null;
+  details = /** @type {HTMLDetailsElement} */ (this.querySelector("details"));
   results = /** @type {HTMLElement} */ (this.querySelector(".results"));
   points = /** @type {HTMLElement} */ (this.querySelector(".points"));
   /** The scenario as it was recorded, to notice whether its author has changed it. */
   recorded = "";
+  /** The flow that it was recorded from. */
+  recordedFlow = "";
   /** A gateway plays one scenario at a time. */
   queue = Promise.resolve();
 
   connectedCallback() {
     this.hidden = false;
-    this.querySelector("details")?.addEventListener("toggle", () => this.enqueue(() => this.record()), { once: true });
+    this.details.addEventListener("toggle", () => this.details.open && this.enqueue(() => this.catchUp()));
     for (const button of this.querySelectorAll("button")) {
       button.addEventListener("click", () => this.enqueue(() => (this.recorded || this.isEdited() ? this.play(button.dataset.test ?? "") : this.record())));
     }
     this.points.addEventListener("change", () => this.enqueue(() => this.record()));
+  }
+
+  /** Shows how the flow runs as it is now. */
+  tryAnew() {
+    if (this.details.open) this.enqueue(() => this.catchUp());
+    this.details.open = true;
+    this.querySelector("summary")?.focus();
+    this.scrollIntoView();
+  }
+
+  /** A scenario that its author has written is played, and never replaced. */
+  async catchUp() {
+    if (this.isEdited()) await this.play("");
+    else if (this.recordedFlow !== flowText()) await this.record();
   }
 
   /** @param {() => Promise<void>} work */
@@ -34,6 +51,11 @@ class FlowScenarios extends HTMLElement {
 
   isEdited() {
     return this.editor !== null && this.editor.getValue() !== this.recorded;
+  }
+
+  /** @param {string} reference */
+  stepTitle(reference) {
+    return /** @type {import("./builder/flow-builder.js").FlowBuilder} */ (document.querySelector("flow-builder")).titleAt(reference);
   }
 
   /** @param {string} word */
@@ -48,7 +70,7 @@ class FlowScenarios extends HTMLElement {
    */
   async send(address, fields) {
     this.results.replaceChildren(banner("", this.text("playing")));
-    const answer = await request(address, { text: /** @type {HTMLTextAreaElement} */ (document.querySelector("#text")).value, ...fields });
+    const answer = await request(address, { text: flowText(), ...fields });
     if (!answer?.data) this.results.replaceChildren(banner("bad", answer?.error ?? this.text("lost")));
     return answer?.data;
   }
@@ -56,10 +78,12 @@ class FlowScenarios extends HTMLElement {
   async record() {
     if (this.isEdited() && !confirm(this.text("replace"))) return;
     const chosen = Object.fromEntries([...this.points.querySelectorAll("select")].filter(({ value }) => value).map(({ name, value }) => [name, value]));
+    const flow = flowText();
     /** @type {{ text: string, status: string, points: Point[] } | undefined} */
     const recording = await this.send("/flows/scenario", { deviations: JSON.stringify(chosen) });
     if (!recording) return;
     this.recorded = recording.text;
+    this.recordedFlow = flow;
     this.editor.setValue(recording.text);
     const focused = this.points.querySelector(":focus")?.id;
     this.points.replaceChildren(...recording.points.flatMap((point) => this.point(point, chosen[point.reference])));
@@ -75,7 +99,7 @@ class FlowScenarios extends HTMLElement {
   point({ reference, name, deviations }, chosen = "") {
     const label = (/** @type {string} */ value) => (value.startsWith("choose:") ? this.text("choose", value.slice(7)) : this.text(value || "normal"));
     const options = ["", ...deviations].map((value) => element("option", { value, selected: value === chosen }, label(value)));
-    return [element("label", { htmlFor: `at${reference}`, className: "code" }, name), element("select", { id: `at${reference}`, name: reference }, ...options)];
+    return [element("label", { htmlFor: `at${reference}` }, this.stepTitle(reference) ?? name), element("select", { id: `at${reference}`, name: reference }, ...options)];
   }
 
   /**
@@ -117,9 +141,13 @@ class FlowScenarios extends HTMLElement {
     if (!report) return [];
     const failed = report.failures.map(({ fault, violations, trace }) => this.result("bad", `${this.text("fault")} ${fault}`, violations, trace));
     const passed = banner("good", this.text(report.runs < report.planned ? "partly" : "faults", String(report.runs)));
-    const unreached = report.unreached.map((task) => task.split("/").at(-1)).join(", ");
+    const unreached = report.unreached.map((task) => this.stepTitle(task) ?? task.split("/").at(-1)).join(", ");
     return [...(failed.length > 0 ? failed : [passed]), ...(unreached ? [banner("", this.text("unreached", unreached))] : [])];
   }
+}
+
+function flowText() {
+  return /** @type {HTMLTextAreaElement} */ (document.querySelector("#text")).value;
 }
 
 customElements.define("flow-scenarios", FlowScenarios);

@@ -190,9 +190,8 @@ function deviceOf({ step }) {
  * @param {"commands" | "events" | "state"} part
  */
 function abilities(form, part) {
-  const { installation } = form.scope;
-  const setting = /^\$\{\s*\$settings\.(\w+)\s*\}$/.exec(deviceOf(form))?.[1];
-  return installation.abilities(setting ? installation.settings[setting] : deviceOf(form), part);
+  const device = form.scope.device(deviceOf(form));
+  return device === undefined ? {} : form.scope.installation.abilities(device, part);
 }
 
 /**

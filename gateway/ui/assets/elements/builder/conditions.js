@@ -1,7 +1,8 @@
 // A condition as rows of field, operator and value. One that has another form stays text.
 
-import { grouped, line, number, select } from "./controls.js";
+import { grouped, line, number, select, yaml } from "./controls.js";
 import { readCondition, takesValue, writeCondition } from "./expressions.js";
+import { conditionInWords } from "./formula-words.js";
 import { iconButton, make, word } from "./page.js";
 
 /** @typedef {import("./values.js").Value} Value */
@@ -11,6 +12,8 @@ import { iconButton, make, word } from "./page.js";
 /** @type {Record<string, string[]>} By the type of the field. The first is the default. */
 const OPERATORS = {
   number: ["above", "below", "beyond", "is", "is-not", "filled", "empty"],
+  // A reading without a unit: a contact, or a counter.
+  reading: ["is", "above", "below"],
   "yes-no": ["is", "is-not", "filled", "empty"],
   choice: ["is", "is-not", "filled", "empty"],
   text: ["filled", "empty", "is", "is-not"],
@@ -20,14 +23,16 @@ const COMPARABLE_AS_TEXT = ["text", "string", "plate", "phone", "email", "person
 
 /**
  * @param {import("./controls.js").Binding} binding
- * @param {import("./step-form.js").Form} form
+ * @param {import("./scope.js").Scope} scope
+ * @param {Reference[]} offered
  * @param {string} always The title of no condition.
  */
-export function conditionControl(binding, { scope, step }, always) {
+export function conditionControl(binding, scope, offered, always) {
   const clauses = readCondition(binding.value);
-  if (!clauses) return grouped(binding.label, line(binding, { isCode: true }));
+  if (!clauses && typeof binding.value !== "string") return yaml(binding);
+  if (!clauses) return grouped(binding.label, make("p", { class: "hint" }, conditionInWords(binding.value, scope)), line(binding, { isCode: true }));
   // A result such as the list of failed checks is never null, so no operator suits it.
-  const references = scope.references(step).filter(({ reference }) => !reference.includes("|") && reference !== "$workflow.id");
+  const references = offered.filter(({ reference }) => !reference.includes("|") && reference !== "$workflow.id");
   const choices = references.map(({ reference, title, group }) => ({ value: reference, title, group }));
   const find = (/** @type {string} */ reference) => references.find((one) => one.reference === reference);
 
@@ -46,7 +51,11 @@ export function conditionControl(binding, { scope, step }, always) {
   const rows = clauses.map((clause, index) => {
     const [id, reference] = [`${binding.id}-${index}`, find(clause.reference)];
     const operators = operatorsOf(reference).map((value) => ({ value, title: word(`operator-${value}`) }));
-    const chooseOperator = (/** @type {string} */ operator) => write(index, { ...clauses[index], operator, value: clauses[index].value ?? firstValue(reference) });
+    const chooseOperator = (/** @type {string} */ operator) => {
+      const value = clauses[index].value ?? firstValue(reference);
+      const ofReading = operator === "is" ? true : Number(value) || 0;
+      return write(index, { ...clauses[index], operator, value: reference?.type === "reading" ? ofReading : value });
+    };
     const operator = { id: `${id}-operator`, label: word("operator"), value: clause.operator, write: chooseOperator };
     /** @type {import("./controls.js").Binding} */
     const compared = { id: `${id}-value`, label: word("compared-with"), value: clause.value, write: (value, isTyping) => write(index, { ...clause, value: value ?? firstValue(reference, clause.value) }, isTyping) };
@@ -73,7 +82,7 @@ function operatorsOf(reference) {
  */
 function firstValue(reference, former) {
   if (reference?.type === "number" || typeof former === "number") return 0;
-  return reference?.choices?.[0] ?? (reference?.type === "yes-no" ? true : "");
+  return reference?.choices?.[0] ?? (["yes-no", "reading"].includes(reference?.type ?? "") ? true : "");
 }
 
 /**
@@ -83,6 +92,6 @@ function firstValue(reference, former) {
  */
 function valueControl(binding, reference, scope) {
   const values = typeof binding.value === "boolean" ? [true, false] : reference?.choices;
-  if (values) return select(binding, values.map((value) => ({ value, title: scope.describe(value, "choice") ?? String(value) })), { empty: null });
+  if (values) return select(binding, values.map((value) => ({ value, title: (typeof value === "string" ? scope.choiceTitle(reference?.reference ?? "", value) : scope.describe(value)) ?? "" })), { empty: null });
   return typeof binding.value === "number" ? number(binding) : line(binding);
 }

@@ -37,6 +37,25 @@ export function isExpression(value) {
 }
 
 /**
+ * Without the `${ }` around it, if it has that.
+ * @param {string} expression
+ */
+export function sourceOf(expression) {
+  return (EXPRESSION.exec(expression)?.[1] ?? expression).trim();
+}
+
+/**
+ * What an expression reads, such as `$settings.limit` and `.choice`. It guesses: it does not follow pipes or variables.
+ * @param {Value} expression
+ */
+export function referencesIn(expression) {
+  if (typeof expression !== "string") return [];
+  // Of a text, only what is inserted counts.
+  const code = expression.replace(/"(?:\\\([^)]*\)|[^"\\]|\\.)*"/g, (text) => ` ${text.match(/\\\([^)]*\)/g) ?? ""} `);
+  return [...(code.match(/\$(?:settings|entry|context|local|input)(?:\.\w+)+|\$site\b|(?<![\w)\]$?])(?:\.[A-Za-z_]\w*)+/g) ?? [])];
+}
+
+/**
  * @param {Value} value
  * @returns {Part[] | null}
  */
@@ -83,7 +102,7 @@ export function writeParts(parts) {
 export function readCondition(condition) {
   if (condition === undefined || condition === "") return [];
   if (typeof condition !== "string") return null;
-  let rest = (EXPRESSION.exec(condition)?.[1] ?? condition).trim();
+  let rest = sourceOf(condition);
   const clauses = [];
   while (rest) {
     const found = CLAUSES.map(({ operator, pattern }) => ({ operator, match: pattern.exec(rest) })).find(({ match }) => match);
@@ -141,7 +160,7 @@ export function writeDuration({ amount, unit }) {
  * @param {string} source
  * @returns {Value} `undefined` if jq allows more in it than JSON does.
  */
-function readConstant(source) {
+export function readConstant(source) {
   try {
     return JSON.parse(source);
   } catch {

@@ -2,18 +2,19 @@
 //
 //     editor → FlowText → column and form → an edit of the FlowText → editor → /flows/preview → findings at the cards
 
-import { cardId, drawList, foldKey, unfoldedAtFirst } from "./column.js";
+import { cardId, drawColumn, foldKey, unfoldedAtFirst } from "./column.js";
 import { chooseCard, pasteProcedure } from "./dialogs.js";
 import { EditRefused, FlowText } from "./flow-text.js";
 import { newTasks } from "./functions.js";
 import { drawHead, withTitle } from "./head.js";
 import { Installation } from "./installation.js";
 import { icon, iconButton, make, redraw, replaceSiblings, word } from "./page.js";
+import { Phone, hasWorkItem } from "./phone.js";
 import { Scope } from "./scope.js";
 import { Form, SOURCE_ID } from "./step-form.js";
-import { allSteps, freeName, stepAt } from "./steps.js";
-import { problemLine, problemsOf, sentenceOf, symbolOf, titleOf } from "./summaries.js";
-import { isObject, pointer, valueAt } from "./values.js";
+import { START, allCards, allSteps, freeName, isInList, stepAt } from "./steps.js";
+import { NEW_NAMES, plainTitle, problemLine, problemsOf, sentenceOf, symbolOf, titleOf } from "./summaries.js";
+import { isEqual, isObject, pointer, sentenceCase, valueAt } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
 /** @typedef {import("./values.js").Path} Path */
@@ -21,11 +22,14 @@ import { isObject, pointer, valueAt } from "./values.js";
 /** @typedef {import("./summaries.js").Finding} Finding */
 
 const UNDO_MAX = 200;
+const AT_A_CARD = /^\/(do\/|use\/functions\/|schedule\b)/;
 
 export class FlowBuilder extends HTMLElement {
   #head = this.#part(".builder-head");
   #column = this.#part(".builder-steps");
   #panel = this.#part(".builder-panel");
+  #form = this.#part(".builder-form");
+  #phone = new Phone();
   #status = this.#part(".builder-status");
   #installation = new Installation();
   /** @type {import("../yaml-editor.js").Editor} */
@@ -53,6 +57,7 @@ export class FlowBuilder extends HTMLElement {
     this.#editor = editor;
     this.#text = new FlowText(editor.getValue());
     this.#unfolded = new Set(unfoldedAtFirst(this.#text.value));
+    this.#panel.append(this.#phone.element);
     this.querySelector("[data-undo]")?.addEventListener("click", () => this.#undo());
     this.addEventListener("keydown", (event) => this.#handleKey(event));
     await this.#installation.load(this.dataset.name ?? "", this.dataset.site ?? "");
@@ -85,15 +90,29 @@ export class FlowBuilder extends HTMLElement {
   /** Opens the first step that lacks a value, and returns whether there is one. */
   openUnfinished() {
     const scope = this.#scope;
-    const steps = allSteps(scope.flow);
+    const steps = isObject(scope.flow) ? allCards(scope.flow) : [];
     const unfinished = steps.find((step) => problemsOf(step, [], scope, true).some(({ severity }) => severity === "missing"));
-    // Only the gateway decides what cannot be deployed.
-    if (!unfinished || !this.#findings.some(({ severity }) => severity === "error")) return false;
+    // Only the gateway decides what cannot be deployed. It accepts an event without a type, which never comes.
+    const hasEmptyType = unfinished && JSON.stringify(unfinished.task).includes('"type":""');
+    if (!unfinished || !(hasEmptyType || this.#findings.some(({ severity }) => severity === "error"))) return false;
     const around = steps.filter(({ path }) => pointer(unfinished.at).startsWith(`${pointer(path)}/`));
     for (const step of around) this.#unfolded.add(foldKey(step));
+    this.#drawColumn();
     this.#open(unfinished.at);
     this.#status.replaceChildren(problemLine({ severity: "error", text: word("unfinished") }));
     return true;
+  }
+
+  /**
+   * The title of the card that has a task.
+   * @param {string} reference A JSON pointer.
+   */
+  titleAt(reference) {
+    this.refresh();
+    const scope = this.#scope;
+    const step = isObject(scope.flow) ? allCards(scope.flow).findLast(({ path }) => `${reference}/`.startsWith(`${pointer(path)}/`)) : undefined;
+    const isOfStep = step && [step.path, step.mainPath].some((path) => pointer(path) === reference);
+    return isOfStep ? titleOf(step, scope) : undefined;
   }
 
   get #scope() {
@@ -193,9 +212,11 @@ export class FlowBuilder extends HTMLElement {
       const changed = edit(text, step);
       // A mapping goes with its last key, and the form would then write into the next step.
       if (how.typedIn !== SOURCE_ID && stepAt(changed.value, at).name !== step.name) throw new EditRefused();
-      // The steps for a failure are shown when the form has added them.
-      if (stepAt(changed.value, at).lists.length > step.lists.length) this.#unfolded.add(foldKey(step));
-      return how.typedIn === SOURCE_ID ? changed : this.#named(changed, at);
+      const named = how.typedIn === SOURCE_ID ? changed : this.#named(changed, at);
+      // The steps for a failure, or of a group, are shown when the form has added them.
+      const now = stepAt(named.value, at);
+      if (now.lists.length > step.lists.length) this.#unfolded.add(foldKey(now));
+      return named;
     }, how);
   };
 
@@ -207,7 +228,7 @@ export class FlowBuilder extends HTMLElement {
   #named(text, at) {
     const step = stepAt(text.value, at);
     const isTarget = JSON.stringify(text.value).includes(`"then":${JSON.stringify(step.name)}`);
-    if (!this.#added.has(step.name) || step.action === undefined || step.main !== step.task || isTarget) return text;
+    if (!this.#added.has(step.name) || !isInList(at) || step.action === undefined || step.main !== step.task || isTarget) return text;
     const others = allSteps(text.value).map(({ name }) => name).filter((name) => name !== step.name);
     const name = nameFor(step, new Scope(text.value, this.#installation), others);
     this.#added.add(name);
@@ -248,7 +269,7 @@ export class FlowBuilder extends HTMLElement {
    */
   #move(at, by) {
     const [list, index] = [at.slice(0, -1), Number(at.at(-1))];
-    if (valueAt(this.#text.value, [...list, index + by]) === undefined) return undefined;
+    if (!isInList(at) || valueAt(this.#text.value, [...list, index + by]) === undefined) return undefined;
     const moved = [...list, index + by];
     return this.#change((text) => text.swap(list, Math.min(index, index + by)), undefined, this.#selected ? moved : null) ? moved : undefined;
   }
@@ -266,9 +287,15 @@ export class FlowBuilder extends HTMLElement {
     this.#selected = at;
     this.#endEdit();
     this.#openedWith = Object.keys(stepAt(this.#text.value, at).main.with ?? {});
-    this.#panel.replaceChildren();
-    this.#draw();
-    document.getElementById(cardId(at))?.scrollIntoView({ block: "nearest" });
+    this.#form.replaceChildren();
+    this.#panel.scrollTop = 0;
+    this.#drawForm();
+    this.#markForm();
+    // A long column takes too long to draw again for this.
+    this.#column.querySelector("[aria-current]")?.removeAttribute("aria-current");
+    const card = document.getElementById(cardId(at));
+    card?.setAttribute("aria-current", "true");
+    card?.scrollIntoView({ block: "nearest" });
     this.#part("#step-title").focus({ preventScroll: true });
   }
 
@@ -294,7 +321,7 @@ export class FlowBuilder extends HTMLElement {
     else if (event.key === "Escape" && this.#selected) this.#close();
     else if (at && by && event.altKey) this.#focusCard(this.#move(at, by) ?? at);
     else if (at && by) cards[cards.findIndex((card) => card === target) + by]?.focus();
-    else if (at && event.key === "Delete") this.#remove(at);
+    else if (at && isInList(at) && event.key === "Delete") this.#remove(at);
     else return;
     event.preventDefault();
   }
@@ -302,7 +329,8 @@ export class FlowBuilder extends HTMLElement {
   #draw() {
     if (this.hasAttribute("aria-busy")) return;
     const isFlow = isObject(this.#text.value);
-    if (this.#selected && valueAt(this.#text.value, this.#selected) === undefined) this.#selected = undefined;
+    const exists = isEqual(this.#selected, START) ? isFlow : valueAt(this.#text.value, this.#selected ?? []) !== undefined;
+    if (!exists) this.#selected = undefined;
     const head = isFlow ? drawHead(this.#scope, !this.dataset.name, (edit, typedIn) => this.#change(edit, { typedIn })) : [];
     redraw(this.#head, [isFlow && make("fieldset", { class: "two-fields card", disabled: !this.#mayEdit }, ...head)]);
     this.#drawForm();
@@ -319,19 +347,26 @@ export class FlowBuilder extends HTMLElement {
       if (!this.#unfolded.delete(foldKey(step))) this.#unfolded.add(foldKey(step));
       this.#drawColumn();
     };
-    const add = (/** @type {Path} */ at) => chooseCard((card) => this.#insert(at, newTasks(card)), () => this.#paste(at));
-    const view = { scope, findings: this.#findings, selected: this.#selected, unfolded: this.#unfolded, toggle, open: this.#open.bind(this), add: this.#mayEdit ? add : undefined };
-    const general = this.#findings.filter((finding) => !finding.pointer.startsWith("/do/") && (finding.pointer !== "/do" || steps.length > 0));
+    const add = (/** @type {Path} */ at) => chooseCard((card) => this.#insert(at, newTasks(card, Boolean(scope.register))), () => this.#paste(at));
+    const reveal = (/** @type {Step} */ step) => {
+      this.#unfolded.add(foldKey(step));
+      this.#drawColumn();
+      this.#open(step.at);
+      document.getElementById(cardId(step.at))?.scrollIntoView({ block: "start" });
+    };
+    const open = this.#open.bind(this);
+    const view = { scope, findings: this.#findings, selected: this.#selected, unfolded: this.#unfolded, toggle, reveal, open, add: this.#mayEdit ? add : undefined };
+    const general = this.#findings.filter((finding) => !AT_A_CARD.test(finding.pointer) && (finding.pointer !== "/do" || steps.length > 0));
     const paste = make("button", { type: "button", class: "plain", onclick: () => this.#paste(["do", 0]) }, icon("clipboard-paste"), word("paste"));
     const problems = general.map((finding) => problemLine({ severity: finding.severity, text: sentenceOf(finding) }));
-    redraw(this.#column, [...problems, drawList(view, ["do"]), steps.length === 0 && this.#mayEdit && paste]);
+    redraw(this.#column, [...problems, ...drawColumn(view), steps.length === 0 && this.#mayEdit && paste]);
     this.#markForm();
   }
 
   #drawForm() {
     const at = this.#selected;
     this.#panel.classList.toggle("is-open", Boolean(at));
-    if (!at) return redraw(this.#panel, [make("div", { class: "empty" }, icon("workflow"), word(this.#text.value?.do?.length > 0 ? "no-selection" : "no-steps"))]);
+    if (!at) return redraw(this.#form, [make("div", { class: "empty" }, icon("workflow"), word(this.#text.value?.do?.length > 0 ? "no-selection" : "no-steps"))]);
     const [scope, step] = [this.#scope, stepAt(this.#text.value, at)];
     const settingsAddress = this.dataset.name ? `/flows/settings/${this.dataset.name}?${new URLSearchParams({ site: this.dataset.site ?? "" })}` : "";
     const form = new Form({ step, scope, text: this.#text, change: this.#changeStep, openedWith: this.#openedWith, settingsAddress });
@@ -341,19 +376,25 @@ export class FlowBuilder extends HTMLElement {
       iconButton("trash-2", word("remove"), { onclick: () => this.#remove(at) }),
     ];
     const title = make("h2", { id: "step-title", tabindex: -1 });
-    const header = make("header", {}, symbolOf(step, scope), title, ...(this.#mayEdit ? actions : []), iconButton("x", word("close"), { onclick: () => this.#close() }));
+    const phone = hasWorkItem(step) && iconButton("smartphone", word("phone"), { id: "step-phone", onclick: () => this.#phone.element.scrollIntoView({ block: "nearest" }) });
+    const close = iconButton("x", word("close"), { onclick: () => this.#close() });
+    const header = make("header", {}, symbolOf(step, scope), title, phone, ...(this.#mayEdit && isInList(at) ? actions : []), close);
     const body = make("fieldset", { class: "step-form", disabled: !this.#mayEdit }, ...form.draw());
     if (!this.#mayEdit) for (const box of body.querySelectorAll("[role=textbox]")) Object.assign(box, { contentEditable: "false", ariaReadOnly: "true" });
     for (const { id } of this.#panel.querySelectorAll("details[open]")) body.querySelector(`#${id}`)?.setAttribute("open", "");
     const typed = this.#typedIn === SOURCE_ID ? this.#panel.querySelector(`.step-form > :has(#${SOURCE_ID}:focus)`) : null;
     if (typed) return replaceSiblings(typed, [...body.children], body.querySelector(`:scope > :has(#${SOURCE_ID})`));
-    redraw(this.#panel, [header, body]);
+    const { scrollTop } = this.#panel;
+    redraw(this.#form, [header, body]);
+    this.#panel.scrollTop = scrollTop;
   }
 
-  /** Updates the title and the problems in the form, without touching the control in which the user types. */
+  /** Updates the title, the problems and the phone, without touching the control in which the user types. */
   #markForm() {
-    if (!this.#selected) return;
-    const [scope, step] = [this.#scope, stepAt(this.#text.value, this.#selected)];
+    const scope = this.#scope;
+    const step = this.#selected && stepAt(scope.flow, this.#selected);
+    this.#phone.show(step, scope);
+    if (!step) return;
     this.#part("#step-title").textContent = titleOf(step, scope);
     const source = this.#panel.querySelector(`#${SOURCE_ID}:not(:focus)`);
     if (source instanceof HTMLTextAreaElement && this.#typedIn && this.#typedIn !== SOURCE_ID) source.value = this.#text.source(step.at);
@@ -374,8 +415,7 @@ export class FlowBuilder extends HTMLElement {
  * @param {string[]} taken
  */
 function nameFor(step, scope, taken) {
-  // The title of a switch is its name.
-  return freeName(step.kind === "switch" ? "decide" : titleOf(step, scope), taken);
+  return freeName(sentenceCase(NEW_NAMES[step.kind] ?? "") || plainTitle(step, scope) || step.kind, taken);
 }
 
 customElements.define("flow-builder", FlowBuilder);

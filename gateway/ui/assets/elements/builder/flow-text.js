@@ -189,7 +189,9 @@ export class FlowText {
     const written = mapping.flow ? `${inline(key, true)}: ${inline(value, true)}` : pair(key, value, column);
     const separator = mapping.flow ? ", " : `\n${" ".repeat(column)}`;
     const isLeading = LEADING_KEYS.includes(key) && path[0] === "do";
-    const last = this.#span(mapping.items.at(-1))[1];
+    // The steps stay the last part of a flow.
+    const steps = path.length === 0 ? mapping.items.indexOf(this.#pair(mapping, "do")) : -1;
+    const last = this.#span(mapping.items.at(steps > 0 ? steps - 1 : -1))[1];
     const end = mapping.flow ? last : this.#lineEnd(last);
     const text = isLeading ? this.#spliced(first, first, written + separator) : this.#spliced(end, end, separator + written);
     return this.#verify(text, path, (entries) => (entries[key] = value));

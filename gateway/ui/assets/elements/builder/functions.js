@@ -7,13 +7,13 @@
 /** @type {Record<string, { symbol: string, calls: string[] }>} The cards that "+" offers, with their actions: see `Step`. The first is the default. */
 export const CARDS = {
   ask: { symbol: "user-check", calls: ["human.task", "human.approval"] },
-  wait: { symbol: "hourglass", calls: ["entry.wait-for-arrival", "entry.wait-for-measurement", "entry.wait-until", "wait"] },
+  wait: { symbol: "hourglass", calls: ["entry.wait-for-arrival", "entry.wait-for-measurement", "entry.wait-until", "listen", "wait"] },
   operate: { symbol: "door-open", calls: ["device.command", "device.read"] },
   system: { symbol: "plug", calls: [] },
   reserve: { symbol: "square-parking", calls: ["resource.allocate", "resource.release", "resource.releaseAll"] },
   access: { symbol: "key-round", calls: ["credential.issue", "access.grant", "access.revoke", "credential.revoke", "access.addMember", "access.removeMember"] },
   message: { symbol: "send", calls: ["notify.send", "notify.broadcast"] },
-  decide: { symbol: "split", calls: ["switch", "refuse"] },
+  decide: { symbol: "split", calls: ["switch", "refuse", "fork", "for"] },
 };
 
 /** @type {Record<string, string>} For the other functions, by the first part of their names. */
@@ -65,6 +65,9 @@ export const RESULTS = {
 /** The schema allows any `data`, but mails and text messages are made of these two. */
 export const MESSAGE = { type: "object", properties: { subject: { type: "string" }, text: { type: "string" } } };
 
+/** A selection of one event that the user has yet to choose. */
+export const NEW_SELECTION = { one: { with: { type: "" } } };
+
 /** The card "give access" keeps its pass here, for later steps. */
 export const PASS = "$context.pass";
 
@@ -90,6 +93,11 @@ export function newTask(call) {
   if (call === "wait") return { wait: "PT10M" };
   // The empty condition keeps the flow from being deployed until it has one.
   if (call === "switch") return { switch: [{ case1: { when: "", then: "end" } }, { otherwise: { then: "continue" } }] };
+  if (call === "listen") return { listen: { to: NEW_SELECTION } };
+  if (call === "fork") return { fork: { branches: [] } };
+  if (call === "for") return { for: { in: "" }, do: [] };
+  if (call === "emit") return { emit: { event: { with: { type: "" } } } };
+  if (call === "run") return { run: { workflow: { namespace: "", name: "", version: "latest" } } };
   if (call === "refuse") return { set: { outcome: "refused" }, then: "end" };
   if (call === "credential.issue") return { call, with: { holder: "" }, export: { as: "$context + { pass: . }" } };
   if (call === "access.grant") return { call, with: { credential: `\${ ${PASS}.credentialId }` } };
@@ -99,9 +107,12 @@ export function newTask(call) {
 
 /**
  * @param {string} card
+ * @param {boolean} hasRegister
  * @returns {Value[]}
  */
-export function newTasks(card) {
+export function newTasks(card, hasRegister) {
+  // Arrivals and measurements are those of entries.
+  if (card === "wait" && !hasRegister) return [newTask("listen")];
   const [first = "", second] = CARDS[card].calls;
   // A pass alone opens nothing.
   return (card === "access" ? [first, second] : [first]).map(newTask);

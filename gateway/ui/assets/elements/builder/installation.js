@@ -20,6 +20,13 @@ export class Installation {
   connections = [];
   /** The values of the settings of the opened flow, in the user's building. @type {Record<string, Value>} */
   settings = {};
+  /** The texts of ready flows in the language of the page, by their English text. @type {Map<string, string>} */
+  translations = new Map();
+
+  /** What the titles of cards need. */
+  async loadTitles() {
+    await Promise.all([this.loadRegisters(), this.#loadFunctions(), this.#loadTranslations()]);
+  }
 
   /**
    * @param {string} flow `namespace/name`, or empty for a new flow.
@@ -27,7 +34,7 @@ export class Installation {
    */
   async load(flow, site) {
     const lists = ["roles", "people", "devices", "pools", "areas", "flows"].map(async (name) => (this.lists[name] = await readList(name)));
-    await Promise.all([...lists, this.loadRegisters(), this.#loadFunctions(), this.#loadConnections(), this.#loadSettings(flow, site)]);
+    await Promise.all([...lists, this.loadTitles(), this.#loadConnections(), this.#loadSettings(flow, site)]);
     const profiles = new Set(this.lists.devices.map((device) => device.profile));
     await Promise.all([...profiles].map(async (name) => this.profiles.set(name, (await request(`/api/v1/resources/profile/${name}`))?.data)));
   }
@@ -39,13 +46,18 @@ export class Installation {
 
   /**
    * The commands, events or readings of a device, by name.
-   * @param {string} id
+   * @param {string | undefined} id Without one, of all devices.
    * @param {"commands" | "events" | "state"} part
    * @returns {Record<string, Value>}
    */
   abilities(id, part) {
-    const profile = this.profiles.get(this.lists.devices.find((device) => device.id === id)?.profile);
-    return Object.assign({}, ...(profile?.capabilities ?? []).map((/** @type {Value} */ capability) => capability[part]));
+    const profiles = id === undefined ? [...this.profiles.values()] : [this.profiles.get(this.lists.devices.find((device) => device.id === id)?.profile)];
+    return Object.assign({}, ...profiles.flatMap((profile) => profile?.capabilities ?? []).map((capability) => capability[part]));
+  }
+
+  async #loadTranslations() {
+    const { lang } = document.documentElement;
+    if (lang !== "en") this.translations = new Map(Object.entries((await request(`/ui/words/library.${lang}.json`)) ?? {}));
   }
 
   async #loadFunctions() {

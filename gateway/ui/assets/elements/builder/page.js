@@ -74,9 +74,7 @@ export function iconButton(symbol, label, attributes) {
  */
 export function redraw(parent, children) {
   const focused = parent.contains(document.activeElement) ? document.activeElement?.id : "";
-  const { scrollTop } = parent;
   parent.replaceChildren(...present(children));
-  parent.scrollTop = scrollTop;
   if (focused) document.getElementById(focused)?.focus({ preventScroll: true });
 }
 

@@ -1,10 +1,10 @@
 // What the steps of one flow can refer to, and the names that people know these things by.
 
-import { readCondition, readDuration, readParts, takesValue } from "./expressions.js";
+import { readDuration, readParts, sourceOf } from "./expressions.js";
 import { MESSAGE, PASS, RESULTS } from "./functions.js";
 import { knownWord, word } from "./page.js";
-import { allSteps, stepAt } from "./steps.js";
-import { isObject, sentenceCase } from "./values.js";
+import { allCards, allSteps, stepAt } from "./steps.js";
+import { isObject, sentenceCase, valueAt } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
 /** @typedef {import("./steps.js").Step} Step */
@@ -14,11 +14,13 @@ import { isObject, sentenceCase } from "./values.js";
 /** @type {Record<string, string>} */
 const RESULT_TYPES = { ok: "yes-no", found: "yes-no", active: "yes-no", delivered: "yes-no", choice: "choice", value: "number", row: "number" };
 /** @type {Record<string, string>} */
-const TYPES_OF_SCHEMAS = { boolean: "yes-no", integer: "number", number: "number" };
+const TYPES_OF_SCHEMAS = { array: "rows", boolean: "yes-no", integer: "number", number: "number" };
 
 export class Scope {
   /** By reference. @type {Map<string, string> | undefined} */
   #titles;
+  /** The function of each step. @type {string[] | undefined} */
+  #calls;
 
   /**
    * @param {Value} flow
@@ -41,6 +43,54 @@ export class Scope {
   /** @param {string} name */
   fieldTitle(name, register = this.register) {
     return String(this.fields(register).find((field) => field.name === name)?.title || sentenceCase(name));
+  }
+
+  /**
+   * A text of a ready flow in the language of the page. Others stay as they are.
+   * @param {Value} text
+   */
+  translate(text) {
+    return this.installation.translations.get(text) ?? String(text);
+  }
+
+  /** @param {Value} flow Its `namespace` and `name`. */
+  flowTitle({ namespace, name }) {
+    const known = this.installation.lists.flows.find((flow) => flow.current && flow.namespace === namespace && flow.name === name);
+    return known?.title ? this.translate(known.title) : sentenceCase(name ?? "");
+  }
+
+  /**
+   * The id of the device that a value names, directly or through a setting.
+   * @param {Value} value
+   * @returns {string | undefined}
+   */
+  device(value) {
+    const setting = /^\$\{\s*\$settings\.(\w+)\s*\}$/.exec(value)?.[1];
+    if (setting) return this.installation.settings[setting] ?? undefined;
+    return typeof value === "string" && !value.includes("${") ? value : undefined;
+  }
+
+  /** @param {string} call */
+  countCalls(call) {
+    this.#calls ??= allCards(this.flow).map((step) => step.call);
+    return this.#calls.filter((one) => one === call).length;
+  }
+
+  /** @param {string} call */
+  isOwnFunction(call) {
+    return Object.hasOwn(this.flow.use?.functions ?? {}, call);
+  }
+
+  /**
+   * The names of the settings that a step reads, with the steps inside it and the functions that it calls.
+   * @param {Step} step
+   */
+  settingsOf(step) {
+    const inside = (/** @type {Step} */ one) => [one, ...one.lists.flatMap(({ path }) => allSteps(this.flow, path))];
+    const functions = inside(step).filter(({ call }) => this.isOwnFunction(call)).map(({ call }) => stepAt(this.flow, ["use", "functions", call]));
+    const named = [...JSON.stringify([step, ...functions].map(({ task }) => task)).matchAll(/\$settings\.(\w+)/g)].map(([, name]) => name);
+    const systems = [step, ...functions].flatMap(inside).map(({ call }) => call.split(".")[0]).filter((name) => this.settings[name]?.format === "connection");
+    return [...new Set([...systems, ...named])].filter((name) => Object.hasOwn(this.settings, name));
   }
 
   /**
@@ -106,7 +156,7 @@ export class Scope {
     });
     const settings = Object.entries(this.settings).map(([name, setting]) => ({
       reference: `$settings.${name}`,
-      title: setting?.title ?? sentenceCase(name),
+      title: this.translate(setting?.title ?? sentenceCase(name)),
       type: setting?.format ?? TYPES_OF_SCHEMAS[setting?.type] ?? "text",
       choices: setting?.enum,
       group: word("group-settings"),
@@ -119,7 +169,24 @@ export class Scope {
       others.push({ reference: `${PASS}.credentialId`, title: word("pass"), type: "pass", group: word("group-others") });
       others.push({ reference: `${PASS}.link`, title: word("pass-link"), type: "text", group: word("group-others") });
     }
-    return [...fields, ...(passesResult ? this.results(previous) : []), ...settings, ...others];
+    return [...fields, ...this.#loopItems(step), ...(passesResult ? this.results(previous) : []), ...settings, ...others];
+  }
+
+  /**
+   * The items of the loops around a step.
+   * @param {Step} [step]
+   * @returns {Reference[]}
+   */
+  #loopItems(step) {
+    const loops = (step?.at ?? []).flatMap((key, depth, path) => (key === "do" && valueAt(this.flow, [...path.slice(0, depth), "for"])) || []);
+    return loops.flatMap((loop) => {
+      const [item, group] = [`$${loop.each ?? "item"}`, word("group-item")];
+      const [, origin, name] = /^\$(entry|settings)\.(\w+)/.exec(sourceOf(String(loop.in))) ?? [];
+      /** @type {Value[] | undefined} */
+      const columns = origin === "entry" ? this.fields().find((field) => field.name === name)?.columns : undefined;
+      const ofColumns = columns?.map((column) => ({ ...column, reference: `${item}.${column.name}`, title: column.title ?? sentenceCase(column.name), type: column.type ?? "text", group }));
+      return ofColumns ?? [{ reference: item, title: sentenceCase(loop.each ?? "item"), type: this.settings[name]?.items?.format ?? "text", group }];
+    });
   }
 
   /** @param {string} reference */
@@ -128,6 +195,15 @@ export class Scope {
     if (reference.startsWith(`${PASS}.`)) return word(reference.endsWith(".link") ? "pass-link" : "pass");
     const name = reference.replace(/ \|.*/, "").replace(/^\$\w+\.|^[$.]/, "");
     return this.#titles.get(reference) ?? knownWord(`result-${name}`) ?? sentenceCase(name);
+  }
+
+  /**
+   * @param {string} reference
+   * @param {string} value One that it can have.
+   */
+  choiceTitle(reference, value) {
+    const label = this.settings[reference.replace("$settings.", "")]?.labels?.[value];
+    return (reference === ".choice" && knownWord(`value-${value}`)) || this.translate(label ?? value);
   }
 
   /**
@@ -164,7 +240,7 @@ export class Scope {
     if (parts.some((part) => typeof part !== "string")) return text;
     if (picker.includes("field")) return this.fieldTitle(text);
     if (picker === "choice") return knownWord(`value-${text}`) ?? sentenceCase(text);
-    return this.things(picker).find((thing) => thing.value === text)?.title ?? text;
+    return this.things(picker).find((thing) => thing.value === text)?.title ?? (picker ? text : this.translate(text));
   }
 
   /**
@@ -173,17 +249,5 @@ export class Scope {
    */
   #inserted(reference, isInSentence) {
     return isInSentence ? `[${this.referenceTitle(reference)}]` : this.referenceTitle(reference);
-  }
-
-  /**
-   * @param {Value} condition
-   * @returns {string}
-   */
-  describeCondition(condition) {
-    const sentences = readCondition(condition)?.map(({ reference, operator, value }) => {
-      const shown = typeof value === "string" ? (knownWord(`value-${value}`) ?? `“${value}”`) : this.describe(value);
-      return [this.referenceTitle(reference), word(`operator-${operator}`), takesValue(operator) ? shown : ""].join(" ").trim();
-    });
-    return sentences?.join(` ${word("and")} `) ?? word("formula-holds");
   }
 }

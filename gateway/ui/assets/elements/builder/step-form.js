@@ -2,12 +2,14 @@
 
 import { TIME_TYPES, argumentControls } from "./arguments.js";
 import { conditionControl } from "./conditions.js";
-import { duration, grouped, labelled, line, required, select, sourceText } from "./controls.js";
+import { duration, grouped, labelled, line, select, sourceText } from "./controls.js";
 import { readParts, writeParts } from "./expressions.js";
 import { CARDS, cardOf, newTask } from "./functions.js";
 import { icon, make, word } from "./page.js";
-import { KINDS, allSteps, freeName, rewrap, stageOf, stepsIn } from "./steps.js";
+import { startControls } from "./start.js";
+import { KINDS, allSteps, freeName, functionsOf, isInList, rewrap, stageOf, stepsIn } from "./steps.js";
 import { casesOf, functionTitle, targetTitle, titleOf } from "./summaries.js";
+import { taskControls } from "./task-controls.js";
 import { isEqual, isObject, sentenceCase, valueAt, withValue } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
@@ -52,21 +54,25 @@ export class Form {
     const { step, scope } = this;
     const { kind, call } = step;
     const { main, more } = kind === "call" && call && call !== "http" ? argumentControls(this) : { main: [], more: [] };
-    const isText = call === "http" || (step.lists.length === 0 && step.action === undefined);
+    const isText = call === "http" || kind === "raise";
+    // Another action would take the place of the steps inside.
+    const mayChangeAction = step.action !== undefined && step.lists.every(({ role, path }) => role === "catch" || stepsIn(scope.flow, path).length === 0);
+    const isListed = isInList(step.at);
+    const condition = this.#bind("if", word("only-if"), (one) => [...one.path, "if"]);
     if (kind === "unknown") return [this.#source()];
+    if (kind === "start") return [...startControls(this), this.#settings(), step.task.schedule !== undefined && folded("source", word("source"), this.#source())];
     return [
       this.text.isShared(step.at) && make("p", { class: "banner small" }, icon("link"), make("span", {}, word("shared"))),
       call.startsWith("entry.wait") && !scope.register && make("p", { class: "banner warn small" }, icon("info"), make("span", {}, word("needs-register"))),
-      isText ? this.#source() : step.action !== undefined && this.#action(),
-      kind === "wait" && duration(required(this.bindMain(["wait"], word("how-long"))), [], scope.describe(step.main.wait)),
-      ...(kind === "switch" ? this.#cases() : main),
+      isText ? this.#source() : mayChangeAction && this.#action(),
+      ...(kind === "switch" ? this.#cases() : [...main, ...taskControls(this)]),
       more.length > 0 && folded("more", word("more"), ...more),
       kind === "call" && this.#results(),
       this.#settings(),
       make("hr", {}),
-      this.#stage(),
-      (kind !== "switch" || step.task.if !== undefined) && conditionControl(this.#bind("if", word("only-if"), (one) => [...one.path, "if"]), this, word("always")),
-      !["switch", "wait", "set", "raise"].includes(kind) && this.#timeLimit(),
+      isListed && this.#stage(),
+      isListed && (kind !== "switch" || step.task.if !== undefined) && conditionControl(condition, scope, scope.references(step), word("always")),
+      !["switch", "wait", "set", "raise", "emit"].includes(kind) && this.#timeLimit(),
       kind === "call" && this.#failure(),
       step.action !== "refuse" && step.task.then !== undefined && this.#then(this.#bind("then", word("then"), (one) => [...one.path, "then"])),
       !isText && folded("source", word("source"), this.#source()),
@@ -102,8 +108,9 @@ export class Form {
     const ofSetting = scope.settings[current.split(".")[0]];
     const systems = ofSetting ? [{ ...scope.connection(current), name: current.split(".")[0], title: ofSetting.title }] : scope.installation.connections;
     const operations = systems.flatMap(({ name, title, operations = {} }) => Object.keys(operations).map((operation) => choice(`${name}.${operation}`, title)));
-    const others = [...scope.installation.functions.keys()].filter((call) => cardOf(call) === "system").map((call) => choice(call, "Spalla"));
-    const choices = card === "system" ? [...operations, ...others] : CARDS[card].calls.map((call) => choice(call));
+    const own = functionsOf(scope.flow).map(({ name }) => choice(name, word("own-functions")));
+    const others = [...scope.installation.functions.keys(), "run", "emit"].filter((call) => cardOf(call) === "system").map((call) => choice(call, "Spalla"));
+    const choices = card === "system" ? [...operations, ...own, ...others] : CARDS[card].calls.map((call) => choice(call));
     const id = "step-action";
     const write = (/** @type {string} */ call) => this.change((text, one) => (call === one.action ? text : this.#withAction(text, one, call)), { triedIn: id });
     const binding = { id, label: word("action"), value: current, write };
@@ -126,7 +133,7 @@ export class Form {
     if (kept.length > 0) task.with = { ...task.with, ...Object.fromEntries(kept) };
     const rest = Object.entries(step.main).filter(([key]) => !OF_THE_ACTION.includes(key) && !(key === "then" && step.action === "refuse"));
     const main = { ...Object.fromEntries(rest), ...task };
-    return text.set(step.path, step.main === step.task ? main : rewrap({ ...step, main }, {}, call === "wait" ? undefined : step.task.catch));
+    return text.set(step.path, step.main === step.task ? main : rewrap({ ...step, main }, {}, "call" in task ? step.task.catch : undefined));
   }
 
   #cases() {
@@ -136,7 +143,7 @@ export class Form {
       const then = this.bindMain(["switch", index, name, "then"], word(when === undefined ? "otherwise" : "then"));
       if (when === undefined) return this.#then(then);
       const bound = this.bindMain(["switch", index, name, "when"], word("if"));
-      const condition = conditionControl({ ...bound, write: (value, isTyping) => bound.write(value ?? "", isTyping) }, this, word("choose"));
+      const condition = conditionControl({ ...bound, write: (value, isTyping) => bound.write(value ?? "", isTyping) }, this.scope, this.scope.references(this.step), word("choose"));
       const remove = make("button", { type: "button", class: "plain small", onclick: () => setCases((items) => items.toSpliced(index, 1)) }, icon("trash-2"), word("remove-case"));
       return make("div", { class: "stack nested" }, condition, this.#then(then), cases.filter((one) => one.when !== undefined).length > 1 && remove);
     });
@@ -177,13 +184,10 @@ export class Form {
 
   #settings() {
     const { step, scope } = this;
-    const functions = [step, ...step.lists.flatMap(({ path }) => allSteps(scope.flow, path))].map(({ call }) => scope.flow.use?.functions?.[call]);
-    const named = [...JSON.stringify([step.task, functions]).matchAll(/\$settings\.(\w+)/g)].map(([, name]) => name);
-    const used = [...new Set([step.call.split(".")[0], ...named])].filter((name) => Object.hasOwn(scope.settings, name));
-    const rows = used.map((name) => {
+    const rows = scope.settingsOf(step).map((name) => {
       const title = scope.referenceTitle(`$settings.${name}`);
-      const value = scope.describe(scope.installation.settings[name], scope.settings[name]?.format);
-      const link = this.settingsAddress ? make("a", { href: this.settingsAddress }, title) : title;
+      const value = scope.describe(scope.installation.settings[name], scope.settings[name]?.format ?? scope.settings[name]?.items?.format);
+      const link = this.settingsAddress ? make("a", { href: `${this.settingsAddress}#${name}-value` }, title) : title;
       return make("li", {}, icon("settings-2"), make("span", {}, link), value && make("span", { class: "muted clip" }, value));
     });
     return rows.length > 0 && grouped(word("group-settings"), make("ul", { class: "step-settings" }, ...rows));

@@ -11,21 +11,24 @@ import { asciiWords, isEqual, isObject, valueAt } from "./values.js";
 /** @typedef {import("./values.js").Path} Path */
 /**
  * @typedef {object} Step
- * @property {Path} at Of the item in its list.
+ * @property {Path} at Of the item in its list; or of a function of the flow, or `START`.
  * @property {Path} path Of the task.
  * @property {string} name
- * @property {string} kind The type of the task, or `unknown`.
+ * @property {string} kind The type of the task, `unknown`, or `start`.
  * @property {Value} task
  * @property {Value} main The call; for other kinds, the task.
  * @property {Path} mainPath
  * @property {string} call The function without its version. Empty for other kinds.
- * @property {string | undefined} action What the form offers to change: the function, `wait`, `switch`, or `refuse` for an end as refused.
+ * @property {string | undefined} action What the form offers to change: the function, the kind of the task, or `refuse` for an end as refused.
  * @property {Record<string, string>} saves Expressions over the result, by field.
  * @property {{ role: string, path: Path }[]} lists The lists of steps inside it.
  */
 
 // `for` has a `do` too.
 export const KINDS = ["call", "for", "try", "fork", "switch", "do", "wait", "listen", "emit", "set", "raise", "run"];
+/** The place of the first card, which shows what starts the flow. */
+export const START = ["schedule"];
+const ACTION_KINDS = ["wait", "switch", "listen", "for", "fork", "emit", "run"];
 const MILESTONE = ["metadata", "spalla/milestone"];
 // These stay with the step when its call moves inside.
 const OUTER_KEYS = ["if", "metadata", "then"];
@@ -47,10 +50,13 @@ export function stepsIn(flow, path) {
  * @returns {Step}
  */
 export function stepAt(flow, at) {
-  const item = valueAt(flow, at);
+  if (isEqual(at, START)) {
+    return { at, path: at, name: "", kind: "start", action: undefined, task: { schedule: flow.schedule }, main: flow, mainPath: [], call: "", saves: {}, lists: [] };
+  }
+  const item = isInList(at) ? valueAt(flow, at) : { [String(at.at(-1))]: valueAt(flow, at) };
   const [name = "", ...others] = isObject(item) ? Object.keys(item) : [];
   const task = others.length === 0 && isObject(item?.[name]) ? item[name] : {};
-  const path = [...at, name];
+  const path = isInList(at) ? [...at, name] : at;
   const inner = wrappedCall(task);
   const main = inner ? valueAt(task, inner.path) : task;
   const kind = KINDS.find((key) => key in main) ?? "unknown";
@@ -63,8 +69,35 @@ export function stepAt(flow, at) {
   ].filter((list) => Array.isArray(valueAt(flow, list.path)) && (!inner || list.role === "catch"));
   const call = kind === "call" ? String(main.call ?? "").replace(/[:@].*/, "") : "";
   const refuses = isEqual(task.set, { outcome: "refused" }) && task.then === "end";
-  const action = refuses ? "refuse" : { call, wait: kind, switch: kind }[kind];
+  const ofKind = ACTION_KINDS.includes(kind) ? kind : undefined;
+  const action = refuses ? "refuse" : kind === "call" ? call : ofKind;
   return { at, path, name, kind, action, task, main, mainPath: [...path, ...(inner?.path ?? [])], call, saves: inner?.saves ?? {}, lists };
+}
+
+/**
+ * Only such a step can be moved, removed or skipped.
+ * @param {Path} at
+ */
+export function isInList(at) {
+  return typeof at.at(-1) === "number";
+}
+
+/**
+ * The flow's own functions.
+ * @param {Value} flow
+ */
+export function functionsOf(flow) {
+  const functions = flow.use?.functions;
+  return Object.keys(isObject(functions) ? functions : {}).map((name) => stepAt(flow, ["use", "functions", name]));
+}
+
+/**
+ * The steps of all cards.
+ * @param {Value} flow
+ */
+export function allCards(flow) {
+  const ofFunctions = functionsOf(flow).flatMap((step) => [step, ...step.lists.flatMap((list) => allSteps(flow, list.path))]);
+  return [stepAt(flow, START), ...allSteps(flow), ...ofFunctions];
 }
 
 /** @param {Value} task */

@@ -1,9 +1,12 @@
 // What a card says about its step: a symbol, a title, one line, and what is wrong with it.
 
+import { eventTitle, filtersOf, selectionFacts, selectionTitle } from "./events.js";
 import { readCondition, readParts } from "./expressions.js";
+import { conditionInWords, keysIn, namesIn } from "./formula-words.js";
 import { CARDS, MAIN_ARGUMENTS, SYMBOLS, cardOf, pickerOf } from "./functions.js";
 import { icon, knownWord, logo, make, word } from "./page.js";
-import { stagesInside, stepsIn } from "./steps.js";
+import { startSummary, startTitle } from "./start.js";
+import { freeName, isInList, stepsIn } from "./steps.js";
 import { isObject, pointer, sentenceCase } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
@@ -13,7 +16,12 @@ import { isObject, pointer, sentenceCase } from "./values.js";
 /** @typedef {{ severity: string, text: string, argument?: string }} Problem */
 
 /** @type {Record<string, string>} */
-const KIND_SYMBOLS = { do: "list-checks", try: "life-buoy", fork: "git-fork", for: "repeat", listen: "radio", emit: "megaphone", raise: "ban" };
+const KIND_SYMBOLS = {
+  start: "play", do: "list-checks", try: "life-buoy", fork: "git-fork", for: "repeat", listen: "radio", emit: "megaphone", raise: "ban", set: "pencil", run: "workflow",
+};
+/** @type {Record<string, string>} The names of new steps whose title is otherwise their name. */
+export const NEW_NAMES = { switch: "decide", fork: "together", for: "repeat", emit: "announceEvent" };
+const TARGET_LENGTH_MAX = 40;
 // These are in the title of their card, or say nothing to a reader.
 const UNSUMMARISED = ["title", "question", "template", "command", "target", "device", "when", "value", "match", "queue", "credential", "show", "escalate", "otherwise", "above", "continueIfNotOk"];
 
@@ -23,9 +31,9 @@ const UNSUMMARISED = ["title", "question", "template", "command", "target", "dev
  */
 export function symbolOf({ kind, call, action }, scope) {
   const card = action === undefined ? undefined : cardOf(action);
-  const isOwn = call in (scope.flow.use?.functions ?? {});
-  const other = isOwn ? "workflow" : SYMBOLS[call.split(".")[0]];
-  const name = (card === "system" && other) || (card ? CARDS[card].symbol : (KIND_SYMBOLS[kind] ?? "code"));
+  const other = scope.isOwnFunction(call) ? "boxes" : SYMBOLS[call.split(".")[0]];
+  const ofKind = action === "refuse" ? undefined : KIND_SYMBOLS[kind];
+  const name = ofKind ?? ((card === "system" && other) || (card ? CARDS[card].symbol : "code"));
   const tone = card === "system" && other ? "other" : (card ?? "other");
   return logo(scope.connection(call)?.connector ?? "") ?? make("span", { class: `avatar system step-${tone}` }, icon(name));
 }
@@ -57,29 +65,119 @@ export function argumentTitle(call, name, schema) {
  * @returns {string}
  */
 export function titleOf(step, scope) {
-  const { kind, call, name } = step;
-  const given = step.main.with ?? {};
+  const plain = plainTitle(step, scope);
+  return plain && !goesByName(step, scope) ? plain : sentenceCase(step.name) || word("kind-unknown");
+}
+
+/**
+ * The title that follows from what a step does. Empty if only its name says that.
+ * @param {Step} step
+ * @param {Scope} scope
+ * @returns {string}
+ */
+export function plainTitle(step, scope) {
+  const { kind, call, name, main } = step;
+  const given = main.with ?? {};
   const device = scope.describe(given.device ?? given.target, "device");
-  if (kind === "wait" && scope.describe(step.main.wait, "duration")) return word("title-wait", { time: scope.describe(step.main.wait, "duration") ?? "" });
-  if (kind === "switch" && /^decide\d*$/.test(name)) return word("card-decide");
+  const time = kind === "wait" && scope.describe(main.wait, "duration");
+  const event = kind === "listen" && selectionTitle(main.listen?.to, scope);
+  if (kind === "start") return startTitle(scope);
+  if (time) return word("title-wait", { time });
+  if (kind === "listen") return event ? word("title-listen", { event }) : word("call-listen");
+  if (kind === "run") return main.run?.workflow?.name ? word("title-run", { flow: scope.flowTitle(main.run.workflow) }) : word("call-run");
+  if (NEW_NAMES[kind] === name.replace(/\d+$/, "")) return word(kind === "switch" ? "card-decide" : `call-${kind}`);
   if (step.action === "refuse") return word("call-refuse");
-  if (kind !== "call") return sentenceCase(name) || word("kind-unknown");
+  if (kind !== "call" || call === "http") return "";
   if (call === "") return word("card-system");
-  if (call.startsWith("human.")) return (scope.describe(given.title ?? given.question) ?? sentenceCase(name)) || word("card-ask");
+  if (call.startsWith("human.")) return questionTitle(given.title ?? given.question, scope);
   if (call === "device.command" && device && given.command) return `${device}: ${scope.describe(given.command, "choice") ?? word("formula")}`;
   if (call.startsWith("entry.wait-for") && device) return word("title-wait-for", { device });
-  return call === "http" ? sentenceCase(name) : functionTitle(call, scope);
+  return functionTitle(call, scope);
+}
+
+/**
+ * Empty for a formula, or a text that an earlier step has made.
+ * @param {Value} question
+ * @param {Scope} scope
+ */
+function questionTitle(question, scope) {
+  if (question === undefined || question === "") return word("card-ask");
+  const isPassedIn = readParts(question)?.every((part) => typeof part !== "string" && !/^\$(entry|settings)\./.test(part.reference));
+  return isPassedIn ? "" : (scope.describe(question) ?? "");
+}
+
+/**
+ * Where several steps call one function, the names that an author has given them say more than its title.
+ * @param {Step} step
+ * @param {Scope} scope
+ */
+function goesByName(step, scope) {
+  if (step.kind === "start") return false;
+  if (!isInList(step.at)) return true;
+  const title = step.call && functionTitle(step.call, scope);
+  return title !== "" && title === plainTitle(step, scope) && scope.countCalls(step.call) > 1 && !step.name.startsWith(freeName(title, []));
+}
+
+/**
+ * @param {Step} step
+ * @param {Scope} scope
+ * @returns {string}
+ */
+export function summaryOf(step, scope) {
+  const { kind, main } = step;
+  const inner = step.lists.slice(0, 1).flatMap(({ path }) => stepsIn(scope.flow, path)).map((one) => titleOf(one, scope)).join(", ");
+  const sentence = (/** @type {string} */ start, rest = inner) => (rest && start !== titleOf(step, scope) ? `${start}: ${rest}` : rest || start);
+  if (step.action === "refuse") return "";
+  switch (kind) {
+    case "start":
+      return startSummary(scope);
+    case "call":
+      return callSummary(step, scope);
+    case "switch":
+      return "";
+    case "wait":
+      return plainTitle(step, scope) ? "" : sentence(word("kind-wait"), namesIn(main.wait, scope));
+    case "listen":
+      return selectionFacts(main.listen?.to, scope);
+    case "for":
+      return main.for?.in ? sentence(word("for-each-of", { list: namesIn(main.for.in, scope) || word("formula") })) : inner;
+    case "fork":
+      return sentence(word(main.fork?.compete ? "kind-race" : "kind-fork"));
+    case "set":
+      return sentence(word("kind-set"), (isObject(main.set) ? Object.keys(main.set) : keysIn(String(main.set))).map(sentenceCase).join(", "));
+    case "emit":
+      return sentence(word("kind-emit"), readParts(main.emit?.event?.with?.type) ? eventTitle(main.emit?.event?.with?.type, scope) : "");
+    case "run":
+      return main.run?.await === false ? word("not-awaited") : "";
+    case "raise":
+      return sentence(word("kind-raise"), scope.describe(main.raise?.error?.title ?? main.raise?.error) ?? "");
+    default:
+      return sentence(word(`kind-${kind}`));
+  }
+}
+
+/**
+ * When a step is skipped, and where the flow goes after it: one line each.
+ * @param {Step} step
+ * @param {Scope} scope
+ */
+export function notesOf(step, scope) {
+  const jumps = casesOf(step).filter(({ when }) => when !== "").map(({ when, then }) => {
+    return `${when === undefined ? word("otherwise") : conditionInWords(when, scope)} → ${targetTitle(then, step, scope)}`;
+  });
+  return [
+    ...(step.task.if === undefined ? [] : [word("only-if-note", { condition: conditionInWords(step.task.if, scope) })]),
+    ...jumps,
+    ...(step.task.then === undefined || step.action === "refuse" ? [] : [`→ ${targetTitle(step.task.then, step, scope)}`]),
+  ];
 }
 
 /**
  * @param {Step} step
  * @param {Scope} scope
  */
-export function summaryOf(step, scope) {
-  const { kind, call, main } = step;
-  if (kind === "switch") return casesOf(step).filter(({ when }) => when).map(({ when, then }) => `${scope.describeCondition(when)} → ${targetTitle(then, step, scope)}`).join(" · ");
-  if (step.action === "refuse" || step.action === "wait") return "";
-  if (kind !== "call") return [word(main.fork?.compete ? "kind-race" : `kind-${kind}`), ...stagesInside(scope.flow, step)].join(" · ");
+function callSummary(step, scope) {
+  const { call, main } = step;
   const isCatalogue = scope.installation.functions.has(call);
   const given = isObject(main.with) ? main.with : {};
   const names = new Set([...(MAIN_ARGUMENTS[call] ?? []), ...Object.keys(given)].filter((name) => name in given));
@@ -94,7 +192,8 @@ export function summaryOf(step, scope) {
   });
   const saved = Object.keys(step.saves).map((field) => scope.fieldTitle(field)).join(", ");
   const system = isCatalogue ? "" : (scope.connection(call)?.title ?? scope.settings[call.split(".")[0]]?.title);
-  return [system, ...facts, saved && `${word("argument-save")}: ${saved}`].filter(Boolean).join(" · ");
+  const action = call !== "" && goesByName(step, scope) && functionTitle(call, scope);
+  return [action, system, ...facts, saved && `${word("argument-save")}: ${saved}`].filter(Boolean).join(" · ");
 }
 
 /**
@@ -114,7 +213,8 @@ export function casesOf({ main }) {
  */
 export function targetTitle(then, step, scope) {
   const target = stepsIn(scope.flow, step.at.slice(0, -1)).find(({ name }) => name === then);
-  return knownWord(`then-${then}`) ?? word("go-to", { step: target ? titleOf(target, scope) : String(then) });
+  const title = target ? titleOf(target, scope) : String(then);
+  return knownWord(`then-${then}`) ?? word("go-to", { step: title.length > TARGET_LENGTH_MAX ? `${title.slice(0, TARGET_LENGTH_MAX).trimEnd()} …` : title });
 }
 
 /**
@@ -126,7 +226,7 @@ export function targetTitle(then, step, scope) {
 export function missingArguments(step, scope) {
   const given = step.main.with ?? {};
   // Without arguments, a function of the flow gets the input of the step.
-  const takesInput = step.main.with === undefined && step.call in (scope.flow.use?.functions ?? {});
+  const takesInput = step.main.with === undefined && scope.isOwnFunction(step.call);
   if (step.kind !== "call" || !isObject(given) || takesInput) return [];
   const schema = scope.argumentsOf(step);
   const isMissing = (/** @type {string} */ name) => given[name] === undefined || given[name] === "";
@@ -149,6 +249,10 @@ export function problemsOf(step, findings, scope, isUnfolded) {
   const missing = missingArguments(step, scope).map((name) => argumentTitle(step.call, name, properties[name]));
   if (step.kind === "call" && step.call === "") missing.push(word("action"));
   if (casesOf(step).some(({ when }) => when === "")) missing.push(word("condition"));
+  const filters = filtersOf(step.kind === "start" ? step.main.schedule?.on : step.main.listen?.to);
+  const types = [...filters.map(({ filter }) => filter.with?.type), step.main.emit?.event?.with?.type];
+  const others = { event: types.includes(""), "how-long": step.main.wait === "", list: step.main.for?.in === "", flow: step.main.run?.workflow?.name === "" };
+  missing.push(...Object.entries(others).filter(([, isMissing]) => isMissing).map(([name]) => word(name)));
   const own = findings.filter((finding) => isWithin(finding, step.at) && !(isUnfolded && step.lists.some((list) => finding.pointer.startsWith(`${pointer(list.path)}/`))));
   const start = `${pointer(step.mainPath)}/with/`;
   const problems = own.flatMap((finding) => {
@@ -173,7 +277,7 @@ function lostResults(step, scope) {
   const texts = [step.main.with, step.main.with?.data, step.main.with?.values].flatMap((given) => (isObject(given) ? Object.values(given) : []));
   const parts = texts.flatMap((value) => readParts(value) ?? []).filter((part) => typeof part !== "string");
   const read = [...clauses, ...parts].map(({ reference }) => reference).filter((reference) => reference.startsWith("."));
-  if (read.length === 0 || step.at.at(-2) === "branches") return [];
+  if (read.length === 0 || !isInList(step.at) || step.at.at(-2) === "branches") return [];
   // These pass their input on.
   const earlier = stepsIn(scope.flow, step.at.slice(0, -1)).slice(0, Number(step.at.at(-1))).filter(({ action = "" }) => !["switch", "wait", "refuse"].includes(action));
   const last = earlier.at(-1);

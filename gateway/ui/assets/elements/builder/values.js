@@ -61,7 +61,7 @@ export function pointer(path) {
  * @param {string} name
  */
 export function sentenceCase(name) {
-  const words = String(name).replace(/([a-z\d])([A-Z])/g, "$1 $2").replace(/[-_.]+/g, " ").trim().toLowerCase();
+  const words = String(name).replace(/([a-z\d](?=[A-Z])|[A-Z](?=[A-Z][a-z]))/g, "$1 ").replace(/[-_.]+/g, " ").trim().toLowerCase();
   return words.charAt(0).toUpperCase() + words.slice(1);
 }
 

@@ -5,7 +5,7 @@ import { isObject } from "./values.js";
 /** @typedef {import("./values.js").Value} Value */
 
 const COLUMNS_MAX = 140;
-const BLOCK_KEYS = ["do", "try", "catch", "fork", "branches", "switch", "with", "metadata"];
+const BLOCK_KEYS = ["do", "try", "catch", "fork", "branches", "switch", "with", "metadata", "schedule", "on", "listen", "emit", "run"];
 // Also what only YAML 1.1 reads as another type, for the sake of other tools.
 const NOT_TEXT = /^(true|false|null|yes|no|on|off|y|n|\.inf|\.nan|\.\d.*|\.\.\..*)$/i;
 const UNPRINTABLE = /[\p{Cc}\p{Cs}\u2028\u2029\ufeff\ufffe\uffff]/gu;
@@ -61,7 +61,8 @@ export function afterKey(key, value, column, isBlock = BLOCK_KEYS.includes(key))
  * @param {number} column
  */
 export function pair(key, value, column) {
-  return `${scalar(key, false)}:${afterKey(key, value, column)}`;
+  // The language has this key, and all its examples write it without quotes.
+  return `${key === "on" ? key : scalar(key, false)}:${afterKey(key, value, column)}`;
 }
 
 /**

@@ -1,5 +1,5 @@
 # The workbench of flow authors
-flow-new-help = Beginnen Sie mit einem kleinen Beispiel oder mit der Kopie eines fertigen Ablaufs. Um einen fertigen Ablauf unverändert zu nutzen, schalten Sie ihn in der Liste der fertigen Abläufe ein.
+flow-new-help = Beginnen Sie mit einem leeren Ablauf oder mit der Kopie eines fertigen Ablaufs. Um einen fertigen Ablauf unverändert zu nutzen, schalten Sie ihn in der Liste der fertigen Abläufe ein.
 flow-new-blank = Leerer Ablauf
 flow-new-blank-help = Schritte einzeln hinzufügen oder eine schriftliche Anweisung einfügen.
 flow-not-deployed = Noch nicht in Betrieb
@@ -18,6 +18,7 @@ diagram-zoom-out = Verkleinern
 diagram-fit = Alles zeigen
 scenario-recorded = Das Szenario wird aus einem Durchlauf mit Beispieldaten aufgezeichnet. Prüfen Sie also, ob es so endet, wie Sie es wollen.
 scenario-text = Szenario
+scenario-try = Ausprobieren
 scenario-what-if = Was wäre, wenn …
 scenario-playing = Läuft …
 scenario-replace = Das bearbeitete Szenario ersetzen?

@@ -1,5 +1,5 @@
 # The workbench of flow authors
-flow-new-help = Begin with a small example, or with a copy of a ready flow. To use a ready flow as it is, switch it on under “Ready flows”.
+flow-new-help = Begin with an empty flow, or with a copy of a ready flow. To use a ready flow as it is, switch it on under “Ready flows”.
 flow-new-blank = Empty flow
 flow-new-blank-help = Add steps one by one, or paste a written procedure.
 flow-not-deployed = Not deployed yet
@@ -18,6 +18,7 @@ diagram-zoom-out = Zoom out
 diagram-fit = Show all
 scenario-recorded = The scenario is recorded from a run with example data, so check whether it ends as you intend.
 scenario-text = Scenario
+scenario-try = Try it
 scenario-what-if = What if …
 scenario-playing = Running …
 scenario-replace = Replace the scenario that you have edited?
