@@ -7,7 +7,7 @@ import { after, afterEach, before, test } from "node:test";
 import { Builder } from "./company/builder.mjs";
 import { Company, PHONE } from "./company/company.mjs";
 import { addConnection, zammad } from "./company/erp.mjs";
-import { check, openWork, send } from "./company/processes.mjs";
+import { check, openSetting, openWork, send } from "./company/processes.mjs";
 import { until } from "./demo.mjs";
 
 const ROOT = new URL("../../", import.meta.url).pathname;
@@ -73,6 +73,14 @@ do:
       with:
         title: '${"$"}{ "Delivery \"010\": \\(yes) costs ${"$"}{ 5 } # it''s" }'
 `);
+  await builder.card("Check the delivery").click();
+  const phone = ada.frameLocator(".builder-phone iframe");
+  await phone.locator("h1", { hasText: "Check the delivery" }).waitFor();
+  assert.deepEqual(await phone.locator("legend").allInnerTexts(), ["Seal intact", "yes", "010"]);
+  await ada.press("Try it");
+  await ada.getByText("The flow runs to its end.").waitFor();
+  await ada.locator(".points").getByLabel("Check the delivery").selectOption({ label: "has a check that is not OK" });
+  await ada.getByText("The flow stops at an error").waitFor();
   await builder.deploy();
   await start("my-company/delivery-check");
   await openWork(gus, "Check the delivery");
@@ -150,9 +158,24 @@ test("a draft survives a closed browser, ends with its deployment, and never hid
   await reopened.page.context().close();
   await builder.open("?flow=my-company/night-round:1.0.1");
   assert.deepEqual(await builder.titles(), ["Walk the roof"]);
+  await builder.card("Walk the roof").click();
+  await builder.fill({ "What to do": "Walk the cellar" });
+  await Promise.all([ada.waitForEvent("load"), ada.press(/^Check$/)]);
+  await builder.card("Walk the cellar").click();
+  await builder.fill({ "What to do": "Walk the attic" });
+  await ada.reload();
+  await builder.card("Walk the attic").waitFor();
   await ada.getByText("You have a draft of version 1.0.0").waitFor();
   await ada.press("Open the draft");
   assert.deepEqual(await builder.titles(), ["Walk the yard"]);
+
+  // Another login in the same browser.
+  const { origins } = await ada.context().storageState();
+  const { cookies } = await company.operator.context().storageState();
+  const other = new Builder(await company.page("plant", { storageState: { origins, cookies } }));
+  await other.open("?flow=my-company/night-round:1.0.1");
+  assert.deepEqual([await other.titles(), await other.page.innerText("[data-draft]")], [["Walk the roof"], ""]);
+  await other.page.context().close();
 });
 
 test("steps are added, filled in, moved, removed and brought back with the keyboard alone", async () => {
@@ -199,12 +222,12 @@ test("a mistake is shown at its card and its control, and every view is accessib
   await builder.card("Adds an internal note").click();
   await until("the text is checked", () => ada.locator(".findings .bad", { hasText: "notify.send" }).count());
   await ada.press("Deploy");
-  await ada.getByText("Not deployed: a step still lacks a value").waitFor();
+  await ada.getByText("A step still lacks a value").waitFor();
   assert.equal(await builder.form.locator("h2").innerText(), "Send a message");
 
   await builder.open("?from=spalla/visitor");
   assert.ok((await ada.locator(".stage-title").allInnerTexts()).includes("Identity check"));
-  await builder.card("Check watch list").click();
+  await builder.card("Needs approval").click();
   await ada.emulateMedia({ colorScheme: "dark" });
   await assertAccessible(ada, "dark");
   await ada.emulateMedia({ colorScheme: "light" });
@@ -218,7 +241,7 @@ test("a mistake is shown at its card and its control, and every view is accessib
 test("moving, removing and wrapping steps keeps comments, anchors and unknown keys", async () => {
   const steps = {
     one: "# About the first.\n- one: { call: audit.note, with: &note { subject: a, text: b }, x-mine: 1 } # Beside it.\n",
-    two: "- two:\n    call: human.task  # Why a task.\n    with:\n      to: role:guard\n      # Agreed wording.\n      title: >-\n        Look\n        around\n",
+    two: "- two:\n    call: human.task  # Why a task.\n    with:\n      to: role:guard\n      # Agreed wording.\n      title: >-\n        Look\n        around\n      # due: PT1H\n",
     three: "- three: { call: audit.note, with: *note }\n",
   };
   await builder.open();
@@ -227,11 +250,12 @@ test("moving, removing and wrapping steps keeps comments, anchors and unknown ke
   await ada.press("Move up");
   assert.equal(await builder.text(), `${HEAD}do:\n${steps.two}\n${steps.one}${steps.three}# The end.\n`);
   await builder.fill({ "If it fails": "Do the steps below its card, and go on" });
+  await builder.card("Look around").click();
   await builder.fill({ "If it fails": "Stop, and give it to the owner" });
-  assert.deepEqual((await builder.text()).match(/#.*/g), ["# Why a task.", "# Agreed wording.", "# About the first.", "# Beside it.", "# The end."]);
-  await builder.card("Write a note").click();
+  assert.deepEqual((await builder.text()).match(/#.*/g), ["# Why a task.", "# Agreed wording.", "# due: PT1H", "# About the first.", "# Beside it.", "# The end."]);
+  await builder.card("One").click();
   await ada.press("Remove the step");
-  assert.match(await builder.text(), /title: Look around\n\n- three: \{ call: audit.note, with: \{ subject: a, text: b \} \}\n# The end.\n$/);
+  assert.match(await builder.text(), /title: Look around\n +# due: PT1H\n\n- three: \{ call: audit.note, with: \{ subject: a, text: b \} \}\n# The end.\n$/);
 });
 
 test("the code of a step and its other controls follow each other", async () => {
@@ -247,6 +271,94 @@ test("the code of a step and its other controls follow each other", async () => 
   await code.fill("ask:\n  call: human.task # Mine.\n  with: { to: 'role:host', title: Wait }");
   assert.equal(await builder.form.getByLabel("What to do", { exact: true }).innerText(), "Wait");
   assert.equal(await builder.text(), `${HEAD}do:\n  - ask:\n      call: human.task # Mine.\n      with: { to: 'role:host', title: Wait }\n`);
+  await code.pressSequentially(" # Why.");
+  assert.deepEqual((await builder.text()).match(/#.*/g), ["# Mine.", "# Why."]);
+});
+
+test("an emptied value keeps its step, and the actions that are passed on the way take nothing away", async () => {
+  const steps = "  - pause: { wait: PT10M }\n  - ask: { call: human.task, with: { to: 'role:guard', title: Look, checks: [ Door ] }, x-mine: 1 }\n";
+  await builder.open();
+  await builder.write(`${HEAD}do:\n${steps}`);
+  await builder.card("Wait 10 minutes").click();
+  await builder.fill({ "How long": "" });
+  await builder.shows("Pause", "Still missing: How long");
+  await builder.fill({ "How long": "10" });
+  await builder.card("Look").click();
+  await builder.fill({ Action: "Ask for a decision" });
+  assert.match(await builder.text(), /call: human.approval.*x-mine: 1/);
+  await builder.fill({ Action: "Give a task" });
+  assert.equal(await builder.text(), `${HEAD}do:\n${steps}`);
+});
+
+test("a flow gets its start, an event to wait for, branches and another flow from forms", async () => {
+  await builder.open();
+  await ada.getByLabel("Title").fill("Morning");
+  await builder.card("By hand").click();
+  await builder.fill({ "The flow starts": "At set times", Days: "Monday to Friday", "Time of day": "06:30" });
+  await builder.add("Wait for a device", {});
+  await ada.press("Deploy");
+  await ada.getByText("A step still lacks a value").waitFor();
+  await builder.fill({ Event: "A monitor raises an alarm" });
+  await builder.add("Decide", { Action: "Do several things at the same time" });
+  await ada.press("Add here");
+  await ada.press("Call a system", ada.locator("dialog[open]"));
+  await builder.fill({ Action: "Run another flow", Flow: "Delivery check" });
+  assert.equal((await builder.text()).split("title: Morning\n")[1], `schedule:
+  cron: '30 6 * * 1-5'
+do:
+  - waitForMonitor:
+      listen:
+        to: { one: { with: { type: spalla.monitor.raised } } }
+  - together:
+      fork:
+        branches:
+          - runDeliveryCheck:
+              run:
+                workflow: { namespace: my-company, name: delivery-check, version: latest }
+`);
+  await builder.card("Monday to Friday at 06:30").waitFor();
+  await builder.deploy();
+});
+
+test("a hand-written flow is shown in words", async () => {
+  await builder.open();
+  await builder.write(`document: { dsl: '1.0.3', namespace: mill, name: sample, version: '1.0.0', metadata: { spalla/settings: { properties: { limit: { type: number, title: Highest } } } } }
+schedule: { on: { one: { with: { type: spalla.changed.temperature, data: '\${ .value >= $settings.limit }', lasted: PT10M } } } }
+use: { functions: { tellAll: { do: [ announce: { emit: { event: { with: { type: store.too-warm } } } } ] } } }
+do:
+  - remember: { set: '\${ { rooms: [ "a, b" ], level } }' }
+  - choose:
+      switch:
+        - bad: { when: '(.calm | not) and (.level == "<b>or</b>" or (.rooms | length) > 1)', then: eachRoom }
+        - odd: { when: 'any(.rooms[]; . == "a.b")', then: end }
+  - eachRoom: { for: { in: .rooms }, do: [ tell: { call: tellAll } ] }
+`);
+  assert.deepEqual((await ada.locator(".step-open").allInnerTexts()).map((text) => text.split("\n")), [
+    ["“Temperature” changes", "Value is at least Highest · For at least: 10 minutes"],
+    ["Remember", "Sets values: Rooms, Level"],
+    ["Choose", "Calm is not set and (Level is “<b>or</b>” or Number of “Rooms” is more than 1) → Go to “Each room”", "a formula holds for: Rooms → End the flow"],
+    ["Each room", "For each of “Rooms”: Tell all"],
+    ["Tell all", "One after another: Announce"],
+  ]);
+});
+
+test("the settings of a ready flow are at its steps, and a refused one is opened", async () => {
+  const { operator: page } = company;
+  await page.open("/flows/settings/spalla/visitor?site=plant");
+  const minutes = await openSetting(page, "host_minutes");
+  const settings = await page.locator("[data-setting]").count();
+  assert.ok((await page.locator("[data-setting]:visible").count()) < settings / 4);
+  await minutes.fill("0");
+  await (await openSetting(page, "agreement_text")).fill("<b>No</b> photos");
+  assert.ok(await page.isVisible("[name='value.agreement_title']"));
+  assert.ok(!(await minutes.isVisible()));
+  await Promise.all([page.waitForEvent("load"), page.press("Save")]);
+  await minutes.and(page.locator("[aria-invalid]:focus")).waitFor();
+  await assertAccessible(page, "settings");
+  await minutes.fill("5");
+  await send(page, "Save");
+  await page.locator("summary", { hasText: "Text of the agreement: <b>No</b> photos" }).waitFor();
+  assert.match(await company.command("flow", "settings", "spalla/visitor", "--site", "plant"), /host_minutes\s+5/);
 });
 
 // Runs in the page. Changes a text in the form of each card, and returns what else has changed.
@@ -258,9 +370,9 @@ async function changeEachCard(flow) {
     return [...new Set([...Object.keys(one), ...Object.keys(other)])].flatMap((key) => differences(one[key], other[key], [...path, key]));
   };
   CodeMirror.setValue(flow);
-  for (let folded; (folded = document.querySelector(".step-card > [aria-expanded=false]")); ) folded.click();
+  for (let folded; (folded = document.querySelector(".step-buttons > [aria-expanded=false]")); ) folded.click();
   let [text, original] = [flow, parseDocument(flow)];
-  const cards = [...document.querySelectorAll(".step-open")].map((card) => card.id);
+  const cards = [...document.querySelectorAll(".step-list > li > * > .step-open")].map((card) => card.id);
   const damage = [...document.querySelectorAll(".step-card > .step-problem")].map((problem) => `${problem.parentElement.firstChild.id}: ${problem.textContent}`);
   for (const id of cards) {
     const at = JSON.parse(document.getElementById(id).dataset.at).join("/");
@@ -308,7 +420,7 @@ test("every function of the catalogue has a control for each argument, and every
   await builder.open();
   for (const { name, with: { properties } } of functions) {
     await builder.write(`${HEAD}do: [ step: { call: ${name} } ]\n`);
-    await ada.locator(".step-open").dispatchEvent("click");
+    await ada.locator(".step-list .step-open").dispatchEvent("click");
     const shown = await builder.form.locator("[data-argument]").evaluateAll((fields) => fields.map((field) => field.dataset.argument));
     assert.deepEqual(shown.sort(), Object.keys(properties).sort(), name);
   }

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
 import { Company, PHONE, fill, localTime } from "./company/company.mjs";
+import { openSetting } from "./company/processes.mjs";
 import { Staff, WEEKDAYS } from "./company/staff.mjs";
 import { until } from "./demo.mjs";
 
@@ -173,7 +174,7 @@ test("an employee asks for a material pass and a contractor's access, and a guar
     await staff.saved();
   };
   const toHosts = (role) => async () => {
-    await page.selectOption(`[name='value.${role}']`, "guard");
+    await (await openSetting(page, role)).selectOption("guard");
     await page.getByText("Who may start it by hand").click();
     await page.check("[name=starters][value=host]");
   };
@@ -193,7 +194,7 @@ test("an employee asks for a material pass and a contractor's access, and a guar
   await company.addDevice("leeds/roof", "Roof", "checkpoint");
   await offer("material-pass", toHosts("managers"));
   await offer("contractor", toHosts("facility_staff"));
-  await offer("guard-tour", () => page.check("[name='value.checkpoints'][value='leeds/roof']"));
+  await offer("guard-tour", async () => (await openSetting(page, "checkpoints")).and(page.locator("[value='leeds/roof']")).check());
 
   await request(arjun, "Material leaves the building", { material: "Oscilloscope 4711" });
   await send(arjun, "Send the request");

@@ -146,13 +146,10 @@ async fn form(
         let chosen = sent.map_or_else(|| starters.own.clone(), |fields| values_of(fields, "starters"));
         json!({ "options": options("starters", &starters.choices, &chosen), "chosen": chosen, "shown": starters.own.join("\n") })
     });
-    let milestones =
-        client.call_optional(ShowLibraryItem { name: view.flow.clone() }).await.map(|found| found.data.item.milestones).unwrap_or_default();
     // The fields have the settings, whose choices can be thousands.
     let view = FlowSettingsView { settings: Vec::new(), ..view.clone() };
     let values = json!({
         "view": view, "fields": fields, "starters": starters, "enabled": enabled, "problem": problem, "is_at_fields": is_at_fields,
-        "milestones": milestones,
     });
     client.page("pages/flow_settings.html", values).await
 }

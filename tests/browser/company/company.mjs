@@ -13,6 +13,7 @@ import { screenshot } from "../screenshot.mjs";
 import { Device } from "./devices.mjs";
 import { Link } from "./link.mjs";
 import { Mailbox } from "./mailbox.mjs";
+import { openSetting } from "./processes.mjs";
 
 const PASSWORD = "a long password for the tests";
 export const PHONE = { viewport: { width: 390, height: 844 } };
@@ -262,7 +263,7 @@ export class Company {
     const tab = page.locator(`.tabs a[href$='site=${site}']`);
     if (await tab.isVisible()) await tab.click();
     for (const [name, value] of Object.entries(values)) {
-      const field = page.locator(`[name='value.${name}']`);
+      const field = await openSetting(page, name);
       if (Array.isArray(value) || typeof value === "boolean") for (const one of [value].flat()) await field.and(page.locator(`[value='${one}']`)).check();
       else if (await field.evaluate((element) => element.tagName === "SELECT")) await field.selectOption(value);
       else await field.fill(value);

@@ -1,6 +1,7 @@
 // What guards and operators do in a lockdown and a fire.
 
 import { hold } from "../demo.mjs";
+import { openSetting } from "./processes.mjs";
 
 // Switches a ready flow on with its default settings and `values`, in the first building or in `site`.
 export async function switchOn(company, flow, values = {}, site) {
@@ -12,7 +13,7 @@ export async function switchOn(company, flow, values = {}, site) {
     await page.goto(await page.locator(`.tabs a[href$='site=${site}']`).evaluate((tab) => tab.href));
     await page.getByLabel("Use this flow at").check();
   }
-  for (const [name, value] of Object.entries(values)) await page.fill(`[name='value.${name}']`, value);
+  for (const [name, value] of Object.entries(values)) await (await openSetting(page, name)).fill(value);
   await page.locator("main button.primary").first().click();
   await page.locator(".banner.good").first().waitFor();
 }

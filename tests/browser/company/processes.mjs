@@ -41,6 +41,14 @@ export async function addArea(page, title, doors) {
   await send(page, "Save");
 }
 
+// Opens the step that has a setting, and returns its controls.
+export async function openSetting(page, name) {
+  await page.locator("flow-settings:not([aria-busy])").waitFor({ state: "attached" });
+  const controls = page.locator(`[name='value.${name}']`);
+  if (!(await page.isVisible(`[data-setting='${name}']`))) await page.locator(`[data-settings~='${name}'] > summary`).first().click();
+  return controls;
+}
+
 export async function useFlow(page, flow, site, values) {
   await page.open("/flows/library");
   await page.locator(`a[href='/flows/settings/spalla/${flow}'], a[href^='/flows/settings/spalla/${flow}?']`).first().click();
@@ -48,7 +56,11 @@ export async function useFlow(page, flow, site, values) {
   // A company with one building has no tabs.
   const tab = await page.locator(`.tabs a[href$='site=${site}']`).evaluateAll(([link]) => link?.href);
   if (tab) await page.goto(tab);
-  await enter(page, { enabled: true, ...Object.fromEntries(Object.entries(values).map(([name, value]) => [`value.${name}`, value])) });
+  await enter(page, { enabled: true });
+  for (const [name, value] of Object.entries(values)) {
+    await openSetting(page, name);
+    await enter(page, { [`value.${name}`]: value });
+  }
   await page.save(`settings-${flow}`);
   await Promise.all([page.waitForEvent("load"), page.locator("main button.primary").first().click()]);
   assert.ok(await page.isVisible(".banner.good"), await page.innerText("main"));

@@ -51,7 +51,6 @@ library-subject-emergencies = Notfälle
 library-subject-vehicles = Fahrzeuge und Lieferungen
 library-subject-facility = Maschinen und Räume
 library-subject-other = Weitere
-library-course = So läuft es ab
 value-no-answer = Keine Antwort
 value-taken-out = Mitgenommen
 value-kept-at-the-gate = Am Tor einbehalten

@@ -51,7 +51,6 @@ library-subject-emergencies = Emergencies
 library-subject-vehicles = Vehicles and deliveries
 library-subject-facility = Machines and rooms
 library-subject-other = More
-library-course = How it runs
 value-no-answer = No answer
 value-taken-out = Taken out
 value-kept-at-the-gate = Kept at the gate

@@ -1,0 +1,144 @@
+// Arranges the settings of a flow at the steps that use them. The controls are those of the page's form, which also works without this.
+
+import { drawStageTitle } from "./builder/column.js";
+import { FlowText } from "./builder/flow-text.js";
+import { Installation } from "./builder/installation.js";
+import { icon, make, redraw, word } from "./builder/page.js";
+import { Scope } from "./builder/scope.js";
+import { START, stageOf, stagesInside, stepAt, stepsIn } from "./builder/steps.js";
+import { problemLine, symbolOf, titleOf } from "./builder/summaries.js";
+import { request } from "./yaml-editor.js";
+
+/** @typedef {import("./builder/steps.js").Step} Step */
+/** @typedef {{ step: Step, names: string[] }} Stop A step, and the settings that its card has. */
+
+// With more, a list is shown as their number.
+const NAMED_VALUES_MAX = 3;
+
+class FlowSettings extends HTMLElement {
+  /** By the name of their setting, in the order of the form. */
+  #fields = new Map([...this.querySelectorAll("[data-setting]")].map((field) => [field.getAttribute("data-setting") ?? "", field]));
+  /** @type {{ names: string[], card: HTMLDetailsElement, values: HTMLElement, body: HTMLElement }[]} */
+  #cards = [];
+
+  async connectedCallback() {
+    try {
+      const installation = new Installation();
+      const [source] = await Promise.all([request(this.dataset.source ?? ""), installation.loadTitles()]);
+      const flow = new FlowText(source?.data.text ?? "").value;
+      if (flow) this.#arrange(new Scope(flow, installation));
+    } finally {
+      this.removeAttribute("aria-busy");
+    }
+    const wanted = this.#fields.get(location.hash.replace(/^#|-value$/g, ""));
+    const wrong = this.querySelector("[data-refused]");
+    this.#reveal(wrong ?? wanted ?? [...this.#fields.values()].find(lacksValue));
+    const control = (wrong ?? wanted)?.querySelector("input:not([type=hidden]), select, textarea");
+    if (control instanceof HTMLElement) control.focus();
+  }
+
+  /** @param {Scope} scope */
+  #arrange(scope) {
+    const stops = findStops(scope, [...this.#fields.keys()]);
+    const items = stops.map(({ step, names }) => {
+      const heading = step.kind === "start" ? make("div", { class: "stage-title" }, icon("play"), make("h3", {}, word("start"))) : stageOf(step).title && drawStageTitle(step, scope);
+      return (heading || names.length > 0) && make("li", {}, heading, names.length > 0 && this.#card(step, names, scope));
+    });
+    this.replaceChildren(make("h2", { class: "visually-hidden" }, word("group-settings")), make("ol", { class: "step-list" }, ...items));
+    for (const { names, body } of this.#cards.toReversed()) body.append(...this.#fieldsOf(names));
+    this.#showValues();
+    this.addEventListener("input", () => this.#showValues());
+    // A browser sends no form with half a time in it, and has to show why.
+    this.addEventListener("invalid", ({ target }) => this.#reveal(/** @type {Element} */ (target).closest("[data-setting]")), true);
+  }
+
+  /**
+   * @param {Step} step
+   * @param {string[]} names
+   * @param {Scope} scope
+   */
+  #card(step, names, scope) {
+    const values = make("span", { class: "setting-values small" });
+    const body = make("div", { class: "stack" });
+    const text = make("span", { class: "step-text" }, make("strong", {}, titleOf(step, scope)), values);
+    // Steps can share a setting, so its control moves to the one card that is open.
+    const summary = make("summary", { onclick: () => body.append(...this.#fieldsOf(names)) }, symbolOf(step, scope), text);
+    const card = make("details", { class: "step-card", name: "settings-of-step", "data-settings": names.join(" ") }, summary, body);
+    this.#cards.push({ names, card, values, body });
+    return card;
+  }
+
+  /** @param {string[]} names */
+  #fieldsOf(names) {
+    return [...this.#fields].filter(([name]) => names.includes(name)).map(([, field]) => field);
+  }
+
+  /** @param {Element | null | undefined} field Without one, the first card is opened. */
+  #reveal(field) {
+    const found = this.#cards.find(({ card }) => !field || card.contains(field));
+    if (!found || found.card.open) return;
+    found.body.append(...this.#fieldsOf(found.names));
+    found.card.open = true;
+  }
+
+  #showValues() {
+    for (const { names, values } of this.#cards) {
+      redraw(values, this.#fieldsOf(names).map((field) => {
+        const title = field.getAttribute("data-title") ?? "";
+        const problem = lacksValue(field) ? word("missing", { names: title }) : field.querySelector(".why, .uncovered")?.textContent;
+        if (problem) return problemLine({ severity: field.hasAttribute("data-refused") ? "error" : "missing", text: lacksValue(field) ? problem : `${title}: ${problem}` });
+        const chosen = valuesIn(field);
+        const shown = chosen.length > NAMED_VALUES_MAX ? String(chosen.length) : chosen.join(", ");
+        return make("span", { class: "clip" }, make("span", { class: "muted" }, `${title}: `), shown || word("not-set"));
+      }));
+    }
+  }
+}
+
+/**
+ * The start and the steps, in the order of the flow. Only a step that is the first to use a setting gets a card.
+ * @param {Scope} scope
+ * @param {string[]} all The names of the settings.
+ * @returns {Stop[]}
+ */
+function findStops(scope, all) {
+  /** @type {Set<string>} */
+  const placed = new Set();
+  /** @type {(step: Step) => Stop[]} */
+  const visit = (step) => {
+    const inside = step.lists.flatMap(({ path }) => stepsIn(scope.flow, path));
+    const usedInside = inside.flatMap((one) => scope.settingsOf(one));
+    const used = scope.settingsOf(step).filter((name) => all.includes(name));
+    // A group with a stage is one step to its owner, unless it has further stages inside.
+    const isOneStep = stageOf(step).title !== "" && stagesInside(scope.flow, step).length === 0;
+    const own = isOneStep ? used : used.filter((name) => !usedInside.includes(name));
+    const names = own.some((name) => !placed.has(name)) ? own : [];
+    for (const name of names) placed.add(name);
+    return [{ step, names }, ...inside.flatMap(visit)];
+  };
+  const stops = [stepAt(scope.flow, START), ...stepsIn(scope.flow, ["do"])].flatMap(visit);
+  // Pages read settings too. `agreement_title` belongs with `agreement_text`, and the others hold from the start.
+  for (const name of all.filter((one) => !placed.has(one))) {
+    const related = stops.find(({ names }) => names.some((other) => placed.has(other) && other.split("_")[0] === name.split("_")[0]));
+    (related ?? stops[0]).names.push(name);
+  }
+  return stops;
+}
+
+/** @param {Element} field */
+function lacksValue(field) {
+  return field.hasAttribute("data-required") && valuesIn(field).length === 0;
+}
+
+/**
+ * As its controls show them.
+ * @param {Element} field
+ */
+function valuesIn(field) {
+  const ticked = [...field.querySelectorAll("input:checked")].map((box) => box.closest("label")?.textContent);
+  const chosen = [...field.querySelectorAll("option:checked:not([value=''])")].map((option) => option.textContent);
+  const typed = [...field.querySelectorAll("textarea, input:is([type=text], [type=number], [type=time])")].map((input) => Reflect.get(input, "value"));
+  return [...ticked, ...chosen, ...typed].map((text) => String(text).trim()).filter(Boolean);
+}
+
+customElements.define("flow-settings", FlowSettings);
