@@ -52,23 +52,23 @@ export function keysIn(expression) {
  * In the order of jq's precedence.
  * @param {string} given
  * @param {Scope} scope
- * @param {boolean} [isInner] Alternatives then keep their parentheses.
+ * @param {string} [outer] The `and` or `or` around it. The other one gets parentheses.
  * @returns {string | null}
  */
-function readSentence(given, scope, isInner = false) {
+function readSentence(given, scope, outer) {
   const clauses = readCondition(given);
-  if (clauses) return clauses.map((clause) => clauseInWords(clause, scope)).join(` ${word("and")} `);
+  if (clauses?.length === 1) return clauseInWords(clauses[0], scope);
   const source = withoutParentheses(given);
-  if (source !== given) return readSentence(source, scope, isInner);
+  if (source !== given) return readSentence(source, scope, outer);
   const stages = split(source, "|");
   if (stages.length > 1) return stages.length === 2 ? readTest(stages[0], stages[1], scope) : null;
   for (const joint of ["or", "and"]) {
     const parts = split(source, ` ${joint} `);
     if (parts.length === 1) continue;
-    const sentences = parts.map((part) => readSentence(part, scope, true));
+    const sentences = parts.map((part) => readSentence(part, scope, joint));
     if (sentences.includes(null)) return null;
     const joined = sentences.join(` ${word(joint)} `);
-    return isInner && joint === "or" ? `(${joined})` : joined;
+    return outer && outer !== joint ? `(${joined})` : joined;
   }
   return readComparison(source, scope);
 }
