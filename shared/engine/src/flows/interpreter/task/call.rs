@@ -3,6 +3,7 @@
 use crate::core::caller::CallOutcome;
 use crate::core::caller::Caller;
 use crate::core::trace::value_or_size;
+use crate::flows::interpreter::repair::Act;
 use crate::flows::interpreter::{Cursor, Interpreter, PAYLOAD_SIZE_MAX, Step, check_size};
 use crate::flows::policy::{self, Denial, Subject};
 use crate::flows::reach;
@@ -42,7 +43,7 @@ impl Interpreter<'_, '_> {
         if let Some(problem) = self.held_after_restore(&cursor, function, || self.host.repetition(self.context.state, &call, function)) {
             return self.hold_task(cursor, problem);
         }
-        if let Some(problem) = self.held_as_repetition(&cursor, |this| this.acts_outside(&call, function)) {
+        if let Some(problem) = self.held_after_repair(&cursor, |this| this.act_of(&call, function)) {
             return self.hold_task(cursor, problem);
         }
         let owner = self.new_owner(&mut cursor);
@@ -60,9 +61,13 @@ impl Interpreter<'_, '_> {
         step
     }
 
-    fn acts_outside(&self, call: &Caller, function: &str) -> bool {
-        matches!(function, "device.command" | "sheet.appendRow")
-            || self.host.repetition(self.context.state, call, function) != Repetition::Harmless
+    fn act_of(&self, call: &Caller, function: &str) -> Act {
+        match function {
+            "device.command" => Act::Operates,
+            "sheet.appendRow" => Act::Writes,
+            _ if self.host.repetition(self.context.state, call, function) == Repetition::Harmless => Act::Nothing,
+            _ => Act::Writes,
+        }
     }
 
     fn held_after_restore(&self, cursor: &Cursor, name: &str, repetition: impl FnOnce() -> Repetition) -> Option<Problem> {
@@ -110,9 +115,12 @@ impl Interpreter<'_, '_> {
         if let Some(problem) = self.held_after_restore(&cursor, &request.uri, || Repetition::of_http(&request)) {
             return self.hold_task(cursor, problem);
         }
-        if let Some(problem) =
-            self.held_as_repetition(&cursor, |_| request.opens || !matches!(&*request.method, "get" | "head" | "options"))
-        {
+        let act = match &*request.method {
+            _ if request.opens => Act::Operates,
+            "get" | "head" | "options" => Act::Nothing,
+            _ => Act::Writes,
+        };
+        if let Some(problem) = self.held_after_repair(&cursor, |_| act) {
             return self.hold_task(cursor, problem);
         }
         let now = self.context.now;
