@@ -3,7 +3,7 @@
 import { drawStageTitle } from "./builder/column.js";
 import { FlowText } from "./builder/flow-text.js";
 import { Installation } from "./builder/installation.js";
-import { icon, make, redraw, word } from "./builder/page.js";
+import { make, redraw, word } from "./builder/page.js";
 import { Scope } from "./builder/scope.js";
 import { START, stageOf, stagesInside, stepAt, stepsIn } from "./builder/steps.js";
 import { problemLine, symbolOf, titleOf } from "./builder/summaries.js";
@@ -40,9 +40,11 @@ class FlowSettings extends HTMLElement {
   /** @param {Scope} scope */
   #arrange(scope) {
     const stops = findStops(scope, [...this.#fields.keys()]);
-    const items = stops.map(({ step, names }) => {
-      const heading = step.kind === "start" ? make("div", { class: "stage-title" }, icon("play"), make("h3", {}, word("start"))) : stageOf(step).title && drawStageTitle(step, scope);
-      return (heading || names.length > 0) && make("li", {}, heading, names.length > 0 && this.#card(step, names, scope));
+    const stages = stops.map(({ step }) => stageOf(step).title);
+    const items = stops.map(({ step, names }, index) => {
+      if (names.length > 0) return make("li", {}, this.#card(step, names, scope));
+      const hasCard = stops.some((other, at) => other.names.length > 0 && stages[at] === stages[index]);
+      return stages[index] && !hasCard && stages.indexOf(stages[index]) === index && make("li", {}, drawStageTitle(step, scope));
     });
     this.replaceChildren(make("h2", { class: "visually-hidden" }, word("group-settings")), make("ol", { class: "step-list" }, ...items));
     for (const { names, body } of this.#cards.toReversed()) body.append(...this.#fieldsOf(names));
@@ -60,7 +62,8 @@ class FlowSettings extends HTMLElement {
   #card(step, names, scope) {
     const values = make("span", { class: "setting-values small" });
     const body = make("div", { class: "stack" });
-    const text = make("span", { class: "step-text" }, make("strong", {}, titleOf(step, scope)), values);
+    const title = step.kind === "start" ? word("start") : scope.translate(stageOf(step).title) || titleOf(step, scope);
+    const text = make("span", { class: "step-text" }, make("strong", {}, title), values);
     // Steps can share a setting, so its control moves to the one card that is open.
     const summary = make("summary", { onclick: () => body.append(...this.#fieldsOf(names)) }, symbolOf(step, scope), text);
     const card = make("details", { class: "step-card", name: "settings-of-step", "data-settings": names.join(" ") }, summary, body);
@@ -73,9 +76,9 @@ class FlowSettings extends HTMLElement {
     return [...this.#fields].filter(([name]) => names.includes(name)).map(([, field]) => field);
   }
 
-  /** @param {Element | null | undefined} field Without one, the first card is opened. */
+  /** @param {Element | null | undefined} field Without one, a card is opened only if there is no other. */
   #reveal(field) {
-    const found = this.#cards.find(({ card }) => !field || card.contains(field));
+    const found = this.#cards.find(({ card }) => (field ? card.contains(field) : this.#cards.length === 1));
     if (!found || found.card.open) return;
     found.body.append(...this.#fieldsOf(found.names));
     found.card.open = true;
@@ -96,14 +99,12 @@ class FlowSettings extends HTMLElement {
 }
 
 /**
- * The start and the steps, in the order of the flow. Only a step that is the first to use a setting gets a card.
+ * The start and the steps, in the order of the flow. Only a step that adds a setting gets a card, and those with a stage come first.
  * @param {Scope} scope
  * @param {string[]} all The names of the settings.
  * @returns {Stop[]}
  */
 function findStops(scope, all) {
-  /** @type {Set<string>} */
-  const placed = new Set();
   /** @type {(step: Step) => Stop[]} */
   const visit = (step) => {
     const inside = step.lists.flatMap(({ path }) => stepsIn(scope.flow, path));
@@ -111,12 +112,16 @@ function findStops(scope, all) {
     const used = scope.settingsOf(step).filter((name) => all.includes(name));
     // A group with a stage is one step to its owner, unless it has further stages inside.
     const isOneStep = stageOf(step).title !== "" && stagesInside(scope.flow, step).length === 0;
-    const own = isOneStep ? used : used.filter((name) => !usedInside.includes(name));
-    const names = own.some((name) => !placed.has(name)) ? own : [];
-    for (const name of names) placed.add(name);
-    return [{ step, names }, ...inside.flatMap(visit)];
+    return [{ step, names: isOneStep ? used : used.filter((name) => !usedInside.includes(name)) }, ...inside.flatMap(visit)];
   };
   const stops = [stepAt(scope.flow, START), ...stepsIn(scope.flow, ["do"])].flatMap(visit);
+  const rank = (/** @type {Stop} */ { step }) => Number(step.kind !== "start" && stageOf(step).title === "");
+  /** @type {Set<string>} */
+  const placed = new Set();
+  for (const stop of stops.toSorted((one, other) => rank(one) - rank(other))) {
+    if (stop.names.every((name) => placed.has(name))) stop.names = [];
+    for (const name of stop.names) placed.add(name);
+  }
   // Pages read settings too. `agreement_title` belongs with `agreement_text`, and the others hold from the start.
   for (const name of all.filter((one) => !placed.has(one))) {
     const related = stops.find(({ names }) => names.some((other) => placed.has(other) && other.split("_")[0] === name.split("_")[0]));
