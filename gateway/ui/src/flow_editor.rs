@@ -157,7 +157,7 @@ async fn release(client: &Client, draft: &Draft, versions: &[FlowRow]) -> Result
     Ok(Release { text: next.unwrap_or(text), is_in_use: false })
 }
 
-/// For the editor: `{ok, diagnostics, svg, task_lines}`, the `version` that a deployment gets, and its changes in `{compared, lines}`.
+/// For the editor: `{ok, diagnostics, svg, task_lines, running_entries}`, the `version` that a deployment gets, and its changes in `{compared, lines}`.
 async fn preview(client: Client, Form(draft): Form<Draft>) -> Result<Json<Value>, PageError> {
     let query = FlowCheckQuery { diagram: true, document: true };
     let mut checked = client.call(CheckFlow { query, body: Yaml(draft.text.clone()) }).await?.data;
@@ -167,6 +167,11 @@ async fn preview(client: Client, Form(draft): Form<Draft>) -> Result<Json<Value>
         let versions = versions(&client, &name).await?;
         let release = release(&client, &draft, &versions).await?;
         answer["version"] = json!(flow_text::head(&release.text, "version").filter(|_| !release.is_in_use));
+        // Entries are counted unless they run the version that is checked, and a draft still has the number of the opened one.
+        if !release.is_in_use && !versions.is_empty() && !document["document"]["metadata"]["spalla/register"].is_null() {
+            let released = client.call(CheckFlow { query: FlowCheckQuery::default(), body: Yaml(release.text) }).await?.data;
+            answer["running_entries"] = json!(released.valid.and_then(|valid| valid.running_entries));
+        }
         if let Some(deployed) = versions.iter().find(|row| row.current) {
             let before = settings::document(&client, "flow", &deployed.flow).await?;
             answer["lines"] = json!(spalla_shared::diff::lines(&before, &document));

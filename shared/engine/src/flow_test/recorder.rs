@@ -48,6 +48,7 @@ pub struct Point {
 /// `world` has the flow. The error says why it cannot be started.
 pub fn record(mut world: World, flow: &FlowKey, site: &SiteId, deviations: &Deviations) -> Result<Recording, String> {
     let plan = world.state.plans.get(flow).cloned().ok_or_else(|| format!("the resources declare no flow `{flow}`"))?;
+    check_examples(&world.state, &plan, site)?;
     let given = given(&world.state, &plan, site, deviations);
     let initial = parse(&given, &[json!({ "wait": "PT1S" })])?.given;
     initial.building.set_up(&mut world)?;
@@ -236,6 +237,18 @@ fn given(state: &State, plan: &Plan, site: &SiteId, deviations: &Deviations) -> 
         given["responses"] = json!(responses);
     }
     given
+}
+
+/// A setting such as a pool gets its example from what the building has.
+fn check_examples(state: &State, plan: &Plan, site: &SiteId) -> Result<(), String> {
+    for setting in state.missing_settings(&plan.key, Some(site)) {
+        let value = example(state, plan, setting, site);
+        if value.is_null() || value == json!([null]) {
+            let title = &setting.title;
+            return Err(format!("the setting “{title}” needs a value, and `{site}` has nothing to choose for it; add one, then try again"));
+        }
+    }
+    Ok(())
 }
 
 fn example(state: &State, plan: &Plan, setting: &Setting, site: &SiteId) -> Json {

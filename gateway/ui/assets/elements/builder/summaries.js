@@ -114,6 +114,8 @@ function questionTitle(question, scope) {
 function goesByName(step, scope) {
   if (step.kind === "start") return false;
   if (!isInList(step.at)) return true;
+  // Until a system is chosen, its operations have no titles.
+  if (scope.settings[step.call.split(".")[0]]?.format === "connection" && !scope.operation(step.call)) return true;
   const title = step.call && functionTitle(step.call, scope);
   return title !== "" && title === plainTitle(step, scope) && scope.countCalls(step.call) > 1 && !step.name.startsWith(freeName(title, []));
 }
