@@ -23,7 +23,7 @@ const SCREENS = {
   anna: ["/visits", "/requests", "/requests/new?flow=spalla%2Fmaterial-pass", "/requests/new?flow=spalla%2Fgroup-visit", "/account", "/login"],
   gus: ["/doors?site=hq", "/doors?site=plant", "/doors/plant/turnstile-1", "/alarms?site=plant", "/alarms/ALARM?site=plant", "/pools", "/pools/goods-docks", "/muster", "/muster/hq/message", "/muster/hq/reports", "/blocks", "/doors/lockdown?site=hq", "/doors/hq/lock-orion/hold"],
   otto: ["/audit", "/reports", "/access", "/access/passages"],
-  ada: ["/flows", "/flows/new", "/flows/library", "/flows/settings/spalla/visitor", "/flows/edit", "/flows/edit?flow=spalla%2Fvisitor%3A2.0.0", "/flows/start?flow=spalla%2Fvisitor", "/flows/instances", "/flows/instances/RUN"],
+  ada: ["/flows", "/flows/new", "/flows/library", "/flows/settings/spalla/visitor", "/flows/edit", "/flows/edit?flow=spalla%2Fvisitor%3A2.1.0", "/flows/start?flow=spalla%2Fvisitor", "/flows/instances", "/flows/instances/RUN"],
   emil: ["/devices", "/devices/hq/temperature-1", "/devices/hq/lock-orion/edit", "/devices/new", "/doors/new", "/floors/hq"],
   carla: ["/fleet", "/lockdowns", "/events", "/reports", "/rollouts", "/rollouts?tab=copy", "/meshes", "/operators"],
   olga: [
@@ -38,8 +38,8 @@ const SCREENS = {
 };
 // `PAGES=settings` checks only the addresses that match.
 const WANTED = new RegExp(process.env.PAGES ?? ".");
-// These load an editor or a diagram.
-const HAS_PICTURE = /^\/flows\/(edit|instances\/RUN)/;
+// These load an editor, the cards of the builder, or a diagram.
+const HAS_PICTURE = /^\/flows\/(edit|settings|instances\/RUN)/;
 
 let demo, ids;
 before(async () => {
