@@ -3,7 +3,7 @@
 import { icon, iconButton, make, word } from "./page.js";
 import { START, functionsOf, stageOf, stagesInside, stepAt, stepsIn } from "./steps.js";
 import { notesOf, problemLine, problemsOf, summaryOf, symbolOf, titleOf } from "./summaries.js";
-import { isEqual, pointer } from "./values.js";
+import { isEqual, pointer, shortened } from "./values.js";
 
 /** @typedef {import("./values.js").Path} Path */
 /** @typedef {import("./steps.js").Step} Step */
@@ -21,6 +21,8 @@ import { isEqual, pointer } from "./values.js";
 
 // A group with more stages than this would hide the course of its flow.
 const FOLDED_STAGES_MAX = 2;
+// About two lines. The form has the rest.
+const SUMMARY_LENGTH_MAX = 110;
 
 /** @param {Path} at */
 export function cardId(at) {
@@ -109,7 +111,7 @@ function drawStep(view, step) {
     "span",
     { class: "step-text" },
     make("strong", {}, title),
-    summary && make("span", { class: "muted small clip" }, summary),
+    summary && make("span", { class: "muted small" }, shortened(summary, SUMMARY_LENGTH_MAX)),
     ...notesOf(step, scope).map((note) => make("span", { class: "step-note small" }, note)),
   );
   const isSelected = isEqual(view.selected, step.at);

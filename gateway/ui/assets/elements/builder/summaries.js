@@ -7,7 +7,7 @@ import { CARDS, MAIN_ARGUMENTS, SYMBOLS, cardOf, pickerOf } from "./functions.js
 import { icon, knownWord, logo, make, word } from "./page.js";
 import { startSummary, startTitle } from "./start.js";
 import { freeName, isInList, stepsIn } from "./steps.js";
-import { isObject, pointer, sentenceCase } from "./values.js";
+import { isObject, pointer, sentenceCase, shortened } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
 /** @typedef {import("./steps.js").Step} Step */
@@ -216,7 +216,7 @@ export function casesOf({ main }) {
 export function targetTitle(then, step, scope) {
   const target = stepsIn(scope.flow, step.at.slice(0, -1)).find(({ name }) => name === then);
   const title = target ? titleOf(target, scope) : String(then);
-  return knownWord(`then-${then}`) ?? word("go-to", { step: title.length > TARGET_LENGTH_MAX ? `${title.slice(0, TARGET_LENGTH_MAX).trimEnd()} …` : title });
+  return knownWord(`then-${then}`) ?? word("go-to", { step: shortened(title, TARGET_LENGTH_MAX) });
 }
 
 /**

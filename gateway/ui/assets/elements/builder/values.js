@@ -66,6 +66,15 @@ export function sentenceCase(name) {
 }
 
 /**
+ * Ends after a whole word, if there is one.
+ * @param {string} text
+ * @param {number} lengthMax
+ */
+export function shortened(text, lengthMax) {
+  return text.length > lengthMax ? `${text.slice(0, lengthMax).replace(/\s+\S*$/, "")} …` : text;
+}
+
+/**
  * The words of a title in lower-case ASCII, for names. A title in another script has none.
  * @param {string} title
  */
