@@ -189,7 +189,9 @@ export class FlowText {
     const written = mapping.flow ? `${inline(key, true)}: ${inline(value, true)}` : pair(key, value, column);
     const separator = mapping.flow ? ", " : `\n${" ".repeat(column)}`;
     const isLeading = LEADING_KEYS.includes(key) && path[0] === "do";
-    const last = this.#span(mapping.items.at(-1))[1];
+    // The steps stay the last part of a flow.
+    const steps = path.length === 0 ? mapping.items.indexOf(this.#pair(mapping, "do")) : -1;
+    const last = this.#span(mapping.items.at(steps > 0 ? steps - 1 : -1))[1];
     const end = mapping.flow ? last : this.#lineEnd(last);
     const text = isLeading ? this.#spliced(first, first, written + separator) : this.#spliced(end, end, separator + written);
     return this.#verify(text, path, (entries) => (entries[key] = value));
@@ -328,21 +330,32 @@ export class FlowText {
   }
 
   /**
-   * The whole lines of an item of a block, with the comments directly above it, and without the last line break.
+   * The whole lines of an item of a block, without the last line break. It has the comments directly above it, and those below it that are
+   * indented further than its dash, such as an argument that is commented out.
    * @param {Node} list
    * @param {number} index
    * @returns {[number, number]}
    */
   #lines(list, index) {
     const dash = this.#dash(list, index);
-    const earliest = index > 0 ? this.#span(list.items[index - 1])[1] : 0;
+    const earliest = index > 0 ? this.#itemEnd(list, index - 1) : 0;
     let start = dash - this.#column(dash);
     while (start > earliest) {
       const above = start - 1 - this.#column(start - 1);
       if (above < earliest || !this.text.slice(above, start).trimStart().startsWith("#")) break;
       start = above;
     }
-    return [start, this.#lineEnd(this.#span(list.items[index])[1])];
+    return [start, this.#itemEnd(list, index)];
+  }
+
+  /**
+   * @param {Node} list
+   * @param {number} index
+   */
+  #itemEnd(list, index) {
+    const end = this.#lineEnd(this.#span(list.items[index])[1]);
+    const deeperComments = new RegExp(`^(?:\\n {${this.#column(this.#dash(list, index)) + 1},}#.*)*`);
+    return end + (deeperComments.exec(this.text.slice(end))?.[0].length ?? 0);
   }
 
   /**

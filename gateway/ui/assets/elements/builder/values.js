@@ -61,8 +61,17 @@ export function pointer(path) {
  * @param {string} name
  */
 export function sentenceCase(name) {
-  const words = String(name).replace(/([a-z\d])([A-Z])/g, "$1 $2").replace(/[-_.]+/g, " ").trim().toLowerCase();
+  const words = String(name).replace(/([a-z\d](?=[A-Z])|[A-Z](?=[A-Z][a-z]))/g, "$1 ").replace(/[-_.]+/g, " ").trim().toLowerCase();
   return words.charAt(0).toUpperCase() + words.slice(1);
+}
+
+/**
+ * Ends after a whole word, if there is one.
+ * @param {string} text
+ * @param {number} lengthMax
+ */
+export function shortened(text, lengthMax) {
+  return text.length > lengthMax ? `${text.slice(0, lengthMax).replace(/\s+\S*$/, "")} …` : text;
 }
 
 /**
