@@ -39,7 +39,7 @@ expect:
   output: { outcome: expected }
   running: 2
 ---
-scenario: 'No one answers before the visit begins: reception is told that the group is late, and no one is invited'
+scenario: 'No one answers before the visit begins: reception learns that the group is late, and no one is invited'
 given:
   resources: [ ../flows/group-visit.yaml, ../registers/group-visit.yaml, ../../flows/visitor.yaml, ../../flows/invitation.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml ]
   site: hq

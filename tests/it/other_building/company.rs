@@ -136,7 +136,7 @@ impl Company {
         let api = &self.olga;
         let until_time = spalla_broker::clock::wall_now().plus(3_600_000).to_rfc3339();
         let guest = async |holder: &str, to: &str| {
-            let visitor = json!({ "name": "Vera Xyzzy", "phone": SECRET });
+            let visitor = json!({ "name": "Vera Xyzzy", "company": "Xyzzy Ltd", "phone": SECRET });
             let input = json!({ "building": "plant", "holder": holder, "until": until_time, "visitor": visitor, "to": to });
             let instance = api.start_flow("it/guest", &input).await;
             (first(api, &format!("/work-items?instance={instance}")).await, instance)

@@ -77,7 +77,7 @@ pub const FILTERED: &[(&str, &str)] = &[
     ("ListVisitBuildings", "/visits/buildings"),
     ("ExportVisits", "/visits/export"),
     ("ListVisits", "/visits"),
-    ("ShowVisitFigures", "/visits/figures"),
+    ("ShowVisitFigures", "/visits/figures?by=company"),
     ("ListDevices", "/devices?states=true"),
     ("ListDevices", "/devices?group=site:plant"),
     ("ListDeviceProposals", "/devices/proposals"),

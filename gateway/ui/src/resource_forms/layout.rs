@@ -6,6 +6,7 @@ use super::login::Login;
 use super::monitor;
 use super::register;
 use super::subject::Subject;
+use super::visit_kind;
 use crate::client::{Client, ROWS_PER_REQUEST};
 use crate::error::ApiRefusal;
 use serde_json::{Value, json};
@@ -53,7 +54,7 @@ impl Layout {
                 monitor::sections(title(), &series, role_choices(client, "").await?)
             }
             Subject::Registers => register::sections(title(), &role_choices(client, "").await?, stages(client, form).await),
-            Subject::VisitKinds => super::visit_kind::sections(client, title()).await?,
+            Subject::VisitKinds => visit_kind::sections(title(), choices_of_visit_kind(client).await?),
             Subject::Roles => {
                 let allows = Field::at("/allows", Checks).choices("permission-", Verb::ALL.map(|verb| Choice::of(verb.as_str())));
                 vec![("main", vec![title(), allows, Field::at("/sites", Checks).choices("", sites(client).await?)])]
@@ -196,6 +197,25 @@ async fn policy(client: &Client, title: Field) -> Result<Vec<(&'static str, Vec<
     Ok(vec![("main", main), ("more-approval", approval), ("more-times", times), ("more-scope", scope), ("more", more)])
 }
 
+async fn choices_of_visit_kind(client: &Client) -> Result<visit_kind::Choices, ApiRefusal> {
+    // People who see only some buildings get none.
+    let declared = async |kind: &str| documents(client, kind).await.unwrap_or_default();
+    let choice = |document: &Value| Choice::titled(document["name"].clone(), shown_title(document));
+    // An area often has the name of its door.
+    let detail = Some(crate::translations::text(&client.language, "form-visit-kinds-area", &[]));
+    let mut places: Vec<Choice> = declared("area").await.iter().map(|area| Choice { detail: detail.clone(), ..choice(area) }).collect();
+    places.extend(door_choices(client).await?);
+    let mut papers = Vec::new();
+    for register in declared("register").await {
+        for day in register["fields"].as_array().into_iter().flatten().filter(|field| field["type"] == "day") {
+            let [name, field] = [&register, day].map(|document| document["name"].as_str().unwrap_or_default());
+            papers.push(Choice::titled(format!("{name}/{field}"), format!("{}: {}", shown_title(&register), shown_title(day))));
+        }
+    }
+    let schedules = declared("schedule").await.iter().map(choice).collect();
+    Ok(visit_kind::Choices { sites: sites(client).await?, roles: role_choices(client, "").await?, schedules, places, papers })
+}
+
 fn printer(title: Field, sites: Vec<Choice>) -> Vec<(&'static str, Vec<Field>)> {
     let site = Field::at("/site", Select).choices("", sites).required();
     let dpi = Field::at("/dpi", Select).choices("", Printer::RESOLUTIONS.map(|dpi| Choice::titled(dpi, format!("{dpi} dpi"))));
@@ -304,7 +324,7 @@ async fn roles_of_groups(client: &Client) -> Result<Field, ApiRefusal> {
     Ok(Field::table("/roles", vec![Field::at("/group", Text), Field::at("/role", Select).choices("role", choices.map(Choice::of))]))
 }
 
-pub async fn sites(client: &Client) -> Result<Vec<Choice>, ApiRefusal> {
+async fn sites(client: &Client) -> Result<Vec<Choice>, ApiRefusal> {
     let sites = client.me().await?.sites.into_iter().map(|site| {
         let title = site.title.filter(|title| !title.is_empty()).unwrap_or_else(|| site.name.to_string());
         Choice::titled(site.name.to_string(), title)
@@ -319,11 +339,11 @@ async fn stages(client: &Client, form: &Value) -> Vec<Choice> {
     register.into_iter().flat_map(|register| register.data.stages).map(|stage| Choice::of(stage.title)).collect()
 }
 
-pub async fn role_choices(client: &Client, prefix: &str) -> Result<Vec<Choice>, ApiRefusal> {
+async fn role_choices(client: &Client, prefix: &str) -> Result<Vec<Choice>, ApiRefusal> {
     Ok(roles(client).await?.iter().map(|role| Choice::of(format!("{prefix}{}", role.name))).collect())
 }
 
-pub async fn door_choices(client: &Client) -> Result<Vec<Choice>, ApiRefusal> {
+async fn door_choices(client: &Client) -> Result<Vec<Choice>, ApiRefusal> {
     let sites = sites(client).await?;
     let choice = |door: DeviceRow| {
         let site = sites.iter().find(|site| sites.len() > 1 && site.value == door.site.as_str());

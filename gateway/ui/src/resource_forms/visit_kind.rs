@@ -2,34 +2,30 @@
 
 use super::field::Control::{Check, Checks, Number, Paragraph, Select, Text};
 use super::field::{Choice, Field};
-use super::layout::{documents, door_choices, role_choices, shown_title, sites};
 use super::register;
-use crate::client::Client;
-use crate::error::ApiRefusal;
 use serde_json::Value;
 
 const TYPES: [&str; 9] = ["text", "choice", "number", "yes-no", "day", "time", "plate", "phone", "email"];
 
-pub async fn sections(client: &Client, title: Field) -> Result<Vec<(&'static str, Vec<Field>)>, ApiRefusal> {
-    let named = async |kind: &str| -> Vec<Choice> {
-        // People who see only some buildings get none.
-        let all = documents(client, kind).await.unwrap_or_default();
-        all.iter().map(|document| Choice::titled(document["name"].clone(), shown_title(document))).collect()
-    };
+/// What the mesh has to choose from.
+pub struct Choices {
+    pub sites: Vec<Choice>,
+    pub roles: Vec<Choice>,
+    pub schedules: Vec<Choice>,
+    /// Areas and doors.
+    pub places: Vec<Choice>,
+    pub papers: Vec<Choice>,
+}
+
+pub fn sections(title: Field, choices: Choices) -> Vec<(&'static str, Vec<Field>)> {
     let main = vec![
         title,
-        Field::at("/site", Select).choices("", sites(client).await?),
-        Field::at("/team", Select).choices("role", role_choices(client, "").await?),
+        Field::at("/site", Select).choices("", choices.sites),
+        Field::at("/team", Select).choices("role", choices.roles),
         Field::at("/approval", Select).one_of("form-approval-", &["always", "walk-ins", "never"]),
         Field::at("/at_tablet", Check),
     ];
-    // An area often has the name of its door.
-    let detail = Some(crate::translations::text(&client.language, "form-visit-kinds-area", &[]));
-    let areas = named("area").await.into_iter().map(|area| Choice { detail: detail.clone(), ..area });
-    let pass = vec![
-        Field::at("/schedule", Select).choices("", named("schedule").await),
-        Field::at("/opens", Checks).choices("", areas.chain(door_choices(client).await?)),
-    ];
+    let pass = vec![Field::at("/schedule", Select).choices("", choices.schedules), Field::at("/opens", Checks).choices("", choices.places)];
     let columns = vec![
         Field::new("label", "/title", Text),
         Field::at("/type", Select).one_of("form-field-type-", &TYPES).required(),
@@ -38,25 +34,14 @@ pub async fn sections(client: &Client, title: Field) -> Result<Vec<(&'static str
         Field::at("/personal", Check),
         Field::at("/has_heads", Check),
     ];
-    let registers = documents(client, "register").await.unwrap_or_default();
-    let papers = Field::at("/papers", Checks).choices("", registers.iter().flat_map(papers_of));
     let agreement = [("/agreement_title", Text), ("/agreement_version", Text), ("/agreement_text", Paragraph)];
-    Ok(vec![
+    vec![
         ("main", main),
         ("pass", pass),
         ("fields", vec![Field::table("/fields", columns), Field::at("/heads", Number)]),
-        ("more-papers", vec![papers]),
+        ("more-papers", vec![Field::at("/papers", Checks).choices("", choices.papers)]),
         ("more-agreement", agreement.map(|(pointer, control)| Field::at(pointer, control)).into()),
-    ])
-}
-
-fn papers_of(register: &Value) -> Vec<Choice> {
-    let name = |document: &Value| document["name"].as_str().unwrap_or_default().to_owned();
-    let days = register["fields"].as_array().into_iter().flatten().filter(|field| field["type"] == "day");
-    let choice = |day: &Value| {
-        Choice::titled(format!("{}/{}", name(register), name(day)), format!("{}: {}", shown_title(register), shown_title(day)))
-    };
-    days.map(choice).collect()
+    ]
 }
 
 pub fn unfold(form: &mut Value) {
