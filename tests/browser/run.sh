@@ -11,12 +11,12 @@ root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi; }
 missing=()
 # The headless shell needs less CPU than the whole browser. CHROMIUM names another program.
 [ -n "${CHROMIUM:-}" ] || command -v chromium-headless-shell >/dev/null || missing+=(chromium-headless-shell)
-command -v npm >/dev/null || missing+=(nodejs npm)
+command -v npm >/dev/null || { echo "install Node.js 26 first: https://nodejs.org" >&2 && exit 1; }
 if [ "${#missing[@]}" -gt 0 ]; then
   root apt-get update -qq && root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
 fi
 cargo build --locked --manifest-path ../../Cargo.toml
-npm ci --silent --no-audit --no-fund
+npm ci --engine-strict --loglevel=error --no-audit --no-fund
 long=(pictures.test.mjs screens.test.mjs)
 if [ "${1:-}" = --long ]; then
   set -- "${long[@]}"

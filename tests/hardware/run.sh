@@ -26,7 +26,7 @@ mkdir -p "$COUNTERPARTS"
   flock 9
   missing=()
   python3 -c 'import ensurepip' 2>/dev/null || missing+=(python3-venv)
-  command -v npm >/dev/null || missing+=(nodejs npm)
+  command -v npm >/dev/null || { echo "install Node.js 26 first: https://nodejs.org" >&2 && exit 1; }
   command -v ippeveprinter >/dev/null || missing+=(cups-ipp-utils)
   command -v dbus-daemon >/dev/null || missing+=(dbus-daemon)
   command -v zbarimg >/dev/null || missing+=(zbar-tools)

@@ -11,13 +11,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 
-// Node.js 20 does not have it, and the SDK needs it.
-Promise.withResolvers ??= () => {
-  const parts = {}
-  parts.promise = new Promise((resolve, reject) => Object.assign(parts, { resolve, reject }))
-  return parts
-}
-
 const SERVERS = 3
 const SERVICE_PORT = 19080
 const READY_WITHIN_MS = 60_000

@@ -98,7 +98,7 @@ pub fn run(args: Args, report: &mut Report) {
 
 fn check_programs(args: &Args) -> Result<()> {
     let needed = [
-        (Row::Flows, "node", "Node.js 20"),
+        (Row::Flows, "node", "Node.js 26"),
         (Row::Flows, "npm", "npm"),
         (Row::Cards, "mosquitto", "it with `apt install mosquitto`"),
         (Row::Clone, "git", "git"),
