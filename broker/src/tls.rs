@@ -138,8 +138,15 @@ pub(crate) fn parse_certificates(pem: &[u8]) -> Result<Vec<CertificateDer<'stati
     if certificates.is_empty() { Err("the file contains no certificate".into()) } else { Ok(certificates) }
 }
 
-fn provider() -> Arc<CryptoProvider> {
+/// The cryptography of all TLS connections of the program.
+#[expect(deprecated, reason = "ring has no post-quantum key exchange, but it is small and quick to build")]
+pub fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
+}
+
+/// For libraries that take the provider of the process. Later calls have no effect.
+pub fn install_provider() {
+    drop(Arc::unwrap_or_clone(provider()).install_default());
 }
 
 fn roots(authorities: &[CertificateDer<'static>]) -> Result<RootCertStore, String> {

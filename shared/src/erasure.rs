@@ -11,6 +11,7 @@ pub use filter::NameFilter;
 pub use records::texts_of;
 
 use crate::time::Timestamp;
+use crate::unicode::{Case, Letter};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::borrow::Cow;
@@ -303,7 +304,7 @@ fn has_shape(marks: &BTreeSet<Mark>, words: usize, len: usize) -> bool {
 }
 
 fn is_common(words: &[String]) -> bool {
-    matches!(words, [word] if word.chars().all(|letter| letter.is_alphabetic() || letter == '-'))
+    matches!(words, [word] if word.chars().all(|letter| letter.is_letter() || letter == '-'))
 }
 
 fn is_short(words: &[String]) -> bool {
@@ -330,7 +331,7 @@ fn words(text: &str) -> Vec<Word<'_>> {
         let word = text[start..end].trim_end_matches(['.', '-']);
         if !word.is_empty() {
             let is_lower_case = word.bytes().all(|byte| byte.is_ascii() && !byte.is_ascii_uppercase());
-            let text = if is_lower_case { Cow::Borrowed(word) } else { Cow::Owned(word.to_lowercase()) };
+            let text = if is_lower_case { Cow::Borrowed(word) } else { Cow::Owned(word.lower_case()) };
             words.push(Word { start, end: start + word.len(), text });
         }
         start = next;
@@ -420,7 +421,7 @@ mod tests {
 
     #[test]
     fn the_list_of_erasures_does_not_contain_the_person() {
-        let text = serde_json::to_string(&erasure()).unwrap().to_lowercase();
+        let text = serde_json::to_string(&erasure()).unwrap().lower_case();
         assert!(["vera", "vogel", "1234567", "8165538"].iter().all(|part| !text.contains(part)), "{text}");
     }
 }

@@ -37,6 +37,7 @@ pub mod suggest;
 pub mod time;
 pub mod time_zone;
 pub mod topic;
+pub mod unicode;
 pub mod uri_template;
 pub mod value;
 pub mod verb;

@@ -1,5 +1,6 @@
 //! Dates and times as people write them into cells.
 
+use crate::unicode::{Case, Letter};
 use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::TimeZone;
 
@@ -53,7 +54,7 @@ pub struct MomentReader {
 impl MomentReader {
     /// An empty cell is an empty moment.
     pub fn read(&self, text: &str) -> Result<Moment, Unreadable> {
-        let text = text.trim().to_lowercase();
+        let text = text.trim().lower_case();
         if text.is_empty() {
             return Ok(Moment::default());
         }
@@ -80,7 +81,7 @@ impl MomentReader {
         for (at, token) in tokens.iter().enumerate() {
             let is_part_of_date = has_month && (day.is_none() || year.is_none());
             let is_hour = tokens.get(at + 1).is_some_and(|next| matches!(&*letters(next), "am" | "pm" | "uhr" | "h"));
-            let digits = token.trim_end_matches(|letter: char| letter.is_alphabetic() || letter == '.');
+            let digits = token.trim_end_matches(|letter: char| letter.is_letter() || letter == '.');
             let ending = letters(&token[digits.len()..]);
             if digits.is_empty() {
                 match (&*ending, moment.time) {
@@ -230,7 +231,7 @@ fn half_day(time: Time, half: &str) -> Result<Time, Unreadable> {
 
 /// `a.m.` -> `am`
 fn letters(token: &str) -> String {
-    token.chars().filter(|letter| letter.is_alphabetic()).collect()
+    token.chars().filter(|letter| letter.is_letter()).collect()
 }
 
 fn month(token: &str) -> Option<i8> {

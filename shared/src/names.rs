@@ -8,6 +8,7 @@
 //!
 //! `apply` uses all three, so a change needs a semantics version.
 
+use crate::unicode::{Case, Letter};
 use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 
 /// Equal for two names that have the same characters in the same order. Case, punctuation and the Unicode encoding do not count, and
@@ -60,8 +61,8 @@ fn fold(name: &str) -> String {
     let nfkc = ComposingNormalizerBorrowed::new_nfkc();
     let visible = name.replace(is_ignored, "");
     // The way through the capitals makes `ß` and `ss` equal, and the two forms of sigma and of the Turkish i.
-    let capitals = nfkc.normalize(&visible).to_lowercase().to_uppercase();
-    let lower: String = capitals.chars().flat_map(char::to_lowercase).collect();
+    let capitals = nfkc.normalize(&visible).lower_case().upper_case();
+    let lower: String = capitals.chars().flat_map(char::small).collect();
     nfkc.normalize(&lower.replace("i\u{307}", "i")).replace(is_ignored, "")
 }
 

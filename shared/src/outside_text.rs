@@ -156,6 +156,7 @@ fn edited(value: &Value, edit: Edit) -> Option<Value> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::unicode::Case;
     use proptest::prelude::*;
 
     fn marked(text: &str) -> String {
@@ -175,7 +176,7 @@ mod tests {
     fn two_fields_that_a_flow_joins_make_no_link() {
         for link in ["spalla-link[anna]", "SPALLA-Lin\u{212a}[anna]"] {
             for (first, second) in link.char_indices().map(|(at, _)| link.split_at(at)) {
-                assert!(!has_placeholder(&(marked(first) + &marked(second)).to_lowercase()), "{first} + {second}");
+                assert!(!has_placeholder(&(marked(first) + &marked(second)).lower_case()), "{first} + {second}");
             }
         }
         assert!(!has_placeholder(&format!("{}-{}", marked("spalla"), marked("link[anna]"))));
@@ -198,7 +199,7 @@ mod tests {
             text in "(spalla-|SPALLA-|link|token|pass|\\[|\\]|-|0123456789abcdef|0|k| |é){0,12}"
         ) {
             let stored = marked(&text);
-            prop_assert!(!has_placeholder(&stored.to_lowercase()));
+            prop_assert!(!has_placeholder(&stored.lower_case()));
             prop_assert_eq!(mark(&stored), None, "a second mark changes nothing");
             prop_assert_eq!(unmark(&stored).unwrap_or(stored), text);
         }

@@ -1,5 +1,6 @@
 //! Names as people type them to find somebody: `jose muller` for José Müller.
 
+use crate::unicode::Case;
 use icu_normalizer::DecomposingNormalizerBorrowed;
 
 /// In lower case, and without accents.
@@ -7,7 +8,7 @@ pub fn folded(text: &str) -> String {
     if text.is_ascii() {
         return text.to_ascii_lowercase();
     }
-    let lower = text.to_lowercase().replace('ß', "ss");
+    let lower = text.lower_case().replace('ß', "ss");
     let plain = |letter: char| match letter {
         '\u{300}'..='\u{36f}' => None,
         'ø' => Some('o'),

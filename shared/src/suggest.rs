@@ -1,5 +1,7 @@
 //! "Did you mean …?": finds the known name that is most similar to a misspelled one.
 
+use crate::unicode::Case;
+
 /// Longer names are not compared: computing the distance takes time proportional to the product of the lengths.
 const NAME_LEN_MAX: usize = 64;
 
@@ -8,12 +10,12 @@ pub fn nearest<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> Opti
     if name.is_empty() || name.len() > NAME_LEN_MAX {
         return None;
     }
-    let letters: Vec<char> = name.to_lowercase().chars().collect();
+    let letters: Vec<char> = name.lower_case().chars().collect();
     let allowed = (letters.len() / 3).max(1);
     known
         .into_iter()
         .filter(|candidate| candidate.len() <= NAME_LEN_MAX)
-        .map(|candidate| (distance(&letters, &candidate.to_lowercase().chars().collect::<Vec<_>>()), candidate))
+        .map(|candidate| (distance(&letters, &candidate.lower_case().chars().collect::<Vec<_>>()), candidate))
         .filter(|(distance, _)| *distance <= allowed)
         .min()
         .map(|(_, candidate)| candidate)

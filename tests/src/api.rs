@@ -33,7 +33,7 @@ pub struct Api {
 impl Api {
     pub fn new(base: impl Into<String>, token: impl Into<String>) -> Self {
         static PROVIDER: Once = Once::new();
-        PROVIDER.call_once(|| drop(rustls::crypto::ring::default_provider().install_default()));
+        PROVIDER.call_once(spalla_broker::tls::install_provider);
         let http = reqwest::Client::builder().timeout(TIMEOUT).pool_idle_timeout(IDLE_MAX).no_proxy().build().expect("an HTTP client");
         Self { base: base.into(), token: token.into(), http }
     }

@@ -181,8 +181,10 @@ impl StoreArgs {
 }
 
 fn read_mailer(file: &Path) -> Result<Mailer> {
-    let server: ServerInFile =
-        Figment::new().merge(Toml::file_exact(file)).extract().with_context(|| format!("--mail {}", file.display()))?;
+    let server: ServerInFile = Figment::new()
+        .merge(Toml::file(file).search(false).required(true))
+        .extract()
+        .with_context(|| format!("--mail {}", file.display()))?;
     let mailer = Mailer::new(ServerInForce::File(server), SecretFolder::new(file.parent().map(Path::to_path_buf)), Outbox::default());
     if mailer.from().is_err() {
         bail!("--mail {}: `from` is no sender; write it as `Spalla <spalla@example.com>`", file.display());
@@ -191,8 +193,10 @@ fn read_mailer(file: &Path) -> Result<Mailer> {
 }
 
 fn read_single_sign_on(file: &Path, public_url: &str) -> Result<SingleSignOn> {
-    let settings =
-        Figment::new().merge(Toml::file_exact(file)).extract().with_context(|| format!("--single-sign-on {}", file.display()))?;
+    let settings = Figment::new()
+        .merge(Toml::file(file).search(false).required(true))
+        .extract()
+        .with_context(|| format!("--single-sign-on {}", file.display()))?;
     SingleSignOn::new(settings, public_url).map_err(|what| anyhow::anyhow!("--single-sign-on {}: {what}", file.display()))
 }
 

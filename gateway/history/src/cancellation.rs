@@ -23,7 +23,7 @@ pub fn cancellable() -> (CancelOnDrop, RunningQuery) {
 
 impl RunningQuery {
     /// Applies to all statements on the connection until the next query starts there.
-    pub fn start(self, connection: &Connection) -> rusqlite::Result<()> {
+    pub fn start(self, connection: &mut Connection) -> rusqlite::Result<()> {
         connection.progress_handler(CHECK_INTERVAL, Some(move || self.0.load(Ordering::Relaxed)))
     }
 }
@@ -41,14 +41,16 @@ mod tests {
     #[test]
     fn a_cancellation_between_two_statements_ends_that_query_and_not_the_next() {
         const COUNT: &str = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 5000) SELECT max(i) FROM n";
-        let connection = Connection::open_in_memory().unwrap();
-        let count = || connection.query_row(COUNT, [], |row| row.get::<_, i64>(0)).map_err(|error| error.sqlite_error_code());
+        let mut connection = Connection::open_in_memory().unwrap();
+        let count = |connection: &Connection| {
+            connection.query_row(COUNT, [], |row| row.get::<_, i64>(0)).map_err(|error| error.sqlite_error_code())
+        };
         for _ in 0..2 {
             let (cancel, running) = cancellable();
-            running.start(&connection).unwrap();
-            assert_eq!(count(), Ok(5_000));
+            running.start(&mut connection).unwrap();
+            assert_eq!(count(&connection), Ok(5_000));
             drop(cancel);
-            assert_eq!(count(), Err(Some(rusqlite::ErrorCode::OperationInterrupted)));
+            assert_eq!(count(&connection), Err(Some(rusqlite::ErrorCode::OperationInterrupted)));
         }
     }
 }

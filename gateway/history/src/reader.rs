@@ -288,12 +288,12 @@ impl Reader {
             let _permit = permit;
             let recent = inner.recent.entries();
             let idle = inner.idle.lock().pop();
-            let connection = match idle {
+            let mut connection = match idle {
                 Some(connection) => connection,
                 None => schema::open_for_reading(&inner.path)?,
             };
             // One transaction, so that all reads of a query see the same data.
-            let transaction = running.start(&connection).and_then(|()| connection.unchecked_transaction());
+            let transaction = running.start(&mut connection).and_then(|()| connection.unchecked_transaction());
             let result = transaction.and_then(|transaction| query(&View::new(&transaction, recent)?));
             let rows = result.map_err(|error| HistoryError::File { path: inner.path.clone(), error })?;
             // A cancellation can interrupt the end of the transaction. The next query could then not begin its own.

@@ -1,17 +1,12 @@
 //! Loads certificates and keys from PEM files. Errors name the file.
 
-use rustls::crypto::CryptoProvider;
 use rustls::sign::CertifiedKey;
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use std::path::Path;
-use std::sync::Arc;
 use x509_parser::extensions::GeneralName;
 
-/// The crypto provider for all TLS connections of the gateway.
-pub fn provider() -> Arc<CryptoProvider> {
-    Arc::new(rustls::crypto::ring::default_provider())
-}
+pub use spalla_broker::tls::provider;
 
 /// All certificates of a file. A file without certificates is an error.
 pub fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, String> {

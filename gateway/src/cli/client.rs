@@ -227,7 +227,7 @@ mod tests {
 
     /// The error message for a server that sends `response` and closes the connection.
     async fn error_for_response(response: &'static [u8]) -> String {
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        spalla_broker::tls::install_provider();
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let base = format!("http://{}", listener.local_addr().expect("bound"));
         let served = tokio::spawn(async move {

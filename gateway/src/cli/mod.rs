@@ -240,7 +240,7 @@ pub fn main() -> ExitCode {
         Err(error) => error.exit(),
     };
     // The TLS libraries use the default provider of the process. Installing it a second time fails, which is harmless.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    spalla_broker::tls::install_provider();
     let json = cli.json;
     match run(cli) {
         Ok(code) => code,

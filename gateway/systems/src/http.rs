@@ -138,7 +138,7 @@ impl HttpClient {
         let client = if remote_only { &self.remote_client } else { &self.client };
         let client = client.get_or_init(|| {
             // Also installed at startup; a second call has no effect.
-            let _ = rustls::crypto::ring::default_provider().install_default();
+            spalla_broker::tls::install_provider();
             // Redirects are followed in this module, which knows the headers that may be sent to another host.
             // A pooled connection may be closed by the service while a request is sent on it; then it is unknown whether the request arrived.
             let builder = Client::builder().redirect(redirect::Policy::none()).user_agent(USER_AGENT).pool_max_idle_per_host(0);

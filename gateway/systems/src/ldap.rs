@@ -217,7 +217,8 @@ fn trust(pem: &str) -> Result<Arc<ClientConfig>, String> {
     if roots.is_empty() {
         return Err("contains no certificate".into());
     }
-    Ok(Arc::new(ClientConfig::builder().with_root_certificates(roots).with_no_client_auth()))
+    let builder = ClientConfig::builder_with_provider(spalla_broker::tls::provider()).with_safe_default_protocol_versions();
+    Ok(Arc::new(builder.map_err(|error| error.to_string())?.with_root_certificates(roots).with_no_client_auth()))
 }
 
 /// The status of HTTP that means the same as a result code of LDAP, because connectors and people know those.

@@ -9,6 +9,7 @@ use spalla_engine::flows::cron::next_of_cron;
 use spalla_shared::expression::{Budget, Expression};
 use spalla_shared::time::{Timestamp, parse_duration_ms};
 use spalla_shared::time_zone::TimeZoneRules;
+use spalla_shared::unicode::Letter;
 use spalla_shared::value::Value;
 use spalla_shared::{schema, uri_template};
 use std::fmt::Write;
@@ -119,12 +120,17 @@ fn characters(out: &mut String) {
     };
     digest("white space", &char::is_whitespace);
     digest("control", &char::is_control);
+    digest("letter", &char::is_letter);
+    digest("letter or digit", &char::is_letter_or_digit);
+    digest("small", &char::is_small);
+    digest("capital", &char::is_capital);
+    digest("without a capital", &|c| c.capital().eq([c]));
     for pattern in [r"\p{L}", r"\p{N}", r"\p{P}", r"(?i)[a-zà-ÿ]", r"\w"] {
         let regex = regex::Regex::new(pattern).unwrap();
         digest(pattern, &|c| regex.is_match(c.encode_utf8(&mut [0; 4])));
     }
     // An erasure compares names in lower case.
-    let lower_case: String = ('\0'..=char::MAX).flat_map(char::to_lowercase).collect();
+    let lower_case: String = ('\0'..=char::MAX).flat_map(char::small).collect();
     let hash: String = Sha256::digest(lower_case).iter().take(8).map(|byte| format!("{byte:02x}")).collect();
     writeln!(out, "characters in lower case: {hash}").unwrap();
 }

@@ -3,6 +3,7 @@
 use super::CompiledFeed;
 use super::request::evaluate;
 use crate::expression::{Expression, Variables};
+use crate::unicode::Case;
 use crate::value::Value;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeSet;
@@ -69,7 +70,7 @@ impl CompiledFeed {
         let key = key.map(|key| identifier(&key));
         let id = data.as_ref().ok().and_then(|data| identifier(data.get("id")?));
         // User ids are written in different ways; logins use lower case.
-        let id = id.map(|id| if is_person { id.trim().to_lowercase().into() } else { id });
+        let id = id.map(|id| if is_person { id.trim().lower_case().into() } else { id });
         let name = key.clone().ok().flatten().or_else(|| id.clone());
         let read = || -> Result<FeedRecord, String> {
             // Whoever has left loses their access, whatever else is wrong with the record.

@@ -7,6 +7,7 @@ use super::describe::{events, kind_label, step};
 use super::model::{Block, Kind, Model, Step};
 use super::wording;
 use crate::flow::plan::{Case, DurationSpec, Plan, Schedule, Task, TaskId, TaskKind, Then, Try};
+use crate::unicode::Case as _;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub fn model(plan: &Plan) -> Model {
@@ -295,7 +296,7 @@ impl<'p> Builder<'p> {
 
 /// Combines the name of a `try` with that of its only step: "Doors: release", but not "Ask host: ask".
 fn combine_titles(outer: &str, inner: &str) -> String {
-    let (low_outer, low_inner) = (outer.to_lowercase(), inner.to_lowercase());
+    let (low_outer, low_inner) = (outer.lower_case(), inner.lower_case());
     if low_outer.contains(&low_inner) {
         outer.to_owned()
     } else if low_inner.contains(&low_outer) {

@@ -3,6 +3,7 @@
 use super::model::{Kind, Step};
 use super::wording;
 use crate::flow::plan::{AttributeMatch, Call, ErrorSpec, EventFilter, EventSelection, HttpCall, Task, TaskKind, Template, Until};
+use crate::unicode::Case;
 use crate::value::Value;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -97,7 +98,7 @@ fn function_lines(arguments: &Arguments, function: &str) -> (Kind, Vec<String>) 
         "device.read" => (Kind::Device, with_prefix("reads ", "property").into_iter().chain(with_prefix("of ", "target")).collect()),
         "credential.issue" => {
             let kind = text("kind").unwrap_or_default();
-            let kind = if kind == "qr" || kind == "pin" { kind.to_uppercase() } else { kind };
+            let kind = if kind == "qr" || kind == "pin" { kind.upper_case() } else { kind };
             (Kind::Access, vec![format!("creates a {kind} code").replace("a  code", "a pass").replace("card code", "card")])
         }
         "credential.revoke" => (Kind::Access, vec!["cancels the pass".into()]),

@@ -1,6 +1,7 @@
 //! Converts names, durations, conditions and expressions of a flow to plain English.
 
 use crate::flow::plan::DurationSpec;
+use crate::unicode::Letter;
 use crate::value::Value;
 
 /// Maximum length of a condition or text, characters. The tooltip contains the full text.
@@ -10,7 +11,7 @@ const TEXT_LEN_MAX: usize = 90;
 pub fn sentence_case(name: &str) -> String {
     let words = lower_words(name);
     let mut letters = words.chars();
-    letters.next().map(|first| first.to_uppercase().chain(letters).collect()).unwrap_or_default()
+    letters.next().map(|first| first.capital().chain(letters).collect()).unwrap_or_default()
 }
 
 /// As [`sentence_case`], but starting in lower case. Acronyms keep their capitals (QR, ERP).
@@ -20,15 +21,15 @@ pub fn lower_words(name: &str) -> String {
     for (at, letter) in letters.iter().enumerate() {
         let previous = at.checked_sub(1).and_then(|previous| letters.get(previous));
         let next = letters.get(at + 1);
-        let lower = |letter: Option<&char>| letter.is_some_and(|letter| letter.is_lowercase() || letter.is_ascii_digit());
-        let capital = |letter: Option<&char>| letter.is_some_and(|letter| letter.is_uppercase());
+        let lower = |letter: Option<&char>| letter.is_some_and(|letter| letter.is_small() || letter.is_ascii_digit());
+        let capital = |letter: Option<&char>| letter.is_some_and(|letter| letter.is_capital());
         if matches!(letter, '-' | '_' | '.' | '/' | ' ') {
             out.push(' ');
-        } else if letter.is_uppercase() && (lower(previous) || (capital(previous) && lower(next))) {
+        } else if letter.is_capital() && (lower(previous) || (capital(previous) && lower(next))) {
             out.push(' ');
-            out.extend(if capital(next) { vec![*letter] } else { letter.to_lowercase().collect() });
-        } else if letter.is_uppercase() && !capital(previous) && !capital(next) {
-            out.extend(letter.to_lowercase());
+            out.extend(if capital(next) { vec![*letter] } else { letter.small().collect() });
+        } else if letter.is_capital() && !capital(previous) && !capital(next) {
+            out.extend(letter.small());
         } else {
             out.push(*letter);
         }
@@ -149,7 +150,7 @@ fn person_name(text: &str) -> String {
 
 fn is_path(word: &str) -> bool {
     let body = word.strip_prefix('$').unwrap_or(word);
-    !body.is_empty() && body.chars().all(|c| c.is_alphanumeric() || matches!(c, '_' | '.')) && body.contains(|c: char| c.is_alphabetic())
+    !body.is_empty() && body.chars().all(|c| c.is_letter_or_digit() || matches!(c, '_' | '.')) && body.contains(|c: char| c.is_letter())
 }
 
 fn operand(word: &str) -> String {
@@ -178,8 +179,8 @@ fn tokens(source: &str) -> Vec<String> {
                 }
                 escaped = next == '\\' && !escaped;
             }
-        } else if letter.is_alphanumeric() || matches!(letter, '$' | '_' | '.') {
-            while let Some(next) = letters.next_if(|next| next.is_alphanumeric() || matches!(next, '_' | '.')) {
+        } else if letter.is_letter_or_digit() || matches!(letter, '$' | '_' | '.') {
+            while let Some(next) = letters.next_if(|next| next.is_letter_or_digit() || matches!(next, '_' | '.')) {
                 token.push(next);
             }
         } else if matches!(letter, '=' | '!' | '<' | '>') {

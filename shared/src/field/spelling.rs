@@ -5,6 +5,7 @@
 use super::{Locale, Reason, TEXT_LEN_MAX};
 use crate::card_format::normalise_plate;
 use crate::outside_text::has_placeholder;
+use crate::unicode::Letter;
 use crate::value::Value;
 use std::sync::Arc;
 
@@ -41,7 +42,7 @@ pub fn is_invisible(letter: char) -> bool {
 
 /// Equal for texts that differ only in case and in what [`tidy`] removes.
 pub(super) fn comparable(text: &str) -> String {
-    tidy(&text.replace(MARK, "")).chars().flat_map(char::to_lowercase).collect()
+    tidy(&text.replace(MARK, "")).chars().flat_map(char::small).collect()
 }
 
 /// A short text or a number, tidied.

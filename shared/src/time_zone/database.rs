@@ -3,6 +3,7 @@
 use super::TimeZoneRules;
 use crate::suggest;
 use crate::time::Timestamp;
+use crate::unicode::Case;
 use jiff::civil::date;
 use jiff::tz::{TimeZone, db};
 
@@ -56,7 +57,7 @@ fn find(name: &str) -> Result<TimeZone, UnknownTimeZone> {
 }
 
 fn suggestion(name: &str, known: &[String]) -> String {
-    let city = |zone: &str| zone.rsplit('/').next().unwrap_or_default().to_lowercase();
+    let city = |zone: &str| zone.rsplit('/').next().unwrap_or_default().lower_case();
     let wanted = city(name).replace(' ', "_");
     // `Berlin` and `Germany/Berlin` are further from `Europe/Berlin` than a misspelling.
     let same_city = known.iter().find(|zone| zone.contains('/') && city(zone) == wanted).map(String::as_str);

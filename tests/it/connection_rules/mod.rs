@@ -68,10 +68,10 @@ impl Server {
 
     /// `key` need not be that of the certificate.
     fn present(&self, certificate: &rcgen::Certificate, key: &rcgen::KeyPair, version: &'static SupportedProtocolVersion) {
-        let provider = rustls::crypto::ring::default_provider();
+        let provider = spalla_broker::tls::provider();
         let key = provider.key_provider.load_private_key(PrivateKeyDer::Pkcs8(key.serialize_der().into())).expect("a key");
         let identity = SingleCertAndKey::from(CertifiedKey::new(vec![certificate.der().clone()], key));
-        let config = ServerConfig::builder_with_provider(provider.into()).with_protocol_versions(&[version]).expect("a version");
+        let config = ServerConfig::builder_with_provider(provider).with_protocol_versions(&[version]).expect("a version");
         *self.tls.lock() = Some(Arc::new(config.with_no_client_auth().with_cert_resolver(Arc::new(identity))));
     }
 

@@ -50,9 +50,14 @@ async fn with_tls(server: u16) -> (String, String) {
     let [own_key, key] = [(); 2].map(|()| rcgen::KeyPair::generate().expect("a key"));
     let authority = rcgen::CertifiedIssuer::self_signed(authority, own_key).expect("an authority");
     let issued = rcgen::CertificateParams::new(["127.0.0.1".to_owned()]).and_then(|own| own.signed_by(&key, &authority)).expect("issued");
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    spalla_broker::tls::install_provider();
     let key = rustls::pki_types::PrivateKeyDer::Pkcs8(key.serialize_der().into());
-    let config = rustls::ServerConfig::builder().with_no_client_auth().with_single_cert(vec![issued.der().clone()], key).expect("TLS");
+    let config = rustls::ServerConfig::builder_with_provider(spalla_broker::tls::provider())
+        .with_safe_default_protocol_versions()
+        .expect("versions")
+        .with_no_client_auth()
+        .with_single_cert(vec![issued.der().clone()], key)
+        .expect("TLS");
     let (acceptor, listener) = (tokio_rustls::TlsAcceptor::from(Arc::new(config)), TcpListener::bind("127.0.0.1:0").await.expect("a port"));
     let port = listener.local_addr().expect("an address").port();
     tokio::spawn(async move {

@@ -90,7 +90,7 @@ impl Writes {
         for gateway in gateways.iter().copied().cycle().take(writers) {
             let (writes, remaining) = (self.clone(), remaining.clone());
             tasks.spawn(async move {
-                while remaining.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |remaining| remaining.checked_sub(1)).is_ok() {
+                while remaining.try_update(Ordering::Relaxed, Ordering::Relaxed, |remaining| remaining.checked_sub(1)).is_ok() {
                     writes.write(gateway).await;
                 }
             });

@@ -8,7 +8,6 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{ClientConfig, RootCertStore};
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use tokio_postgres::config::{Config, SslMode};
 
 const TLS_OPTIONS: [&str; 4] = ["sslmode", "sslrootcert", "sslcert", "sslkey"];
@@ -55,7 +54,7 @@ fn tls(options: &BTreeMap<&str, String>, ca_pem: Option<Vec<u8>>) -> Result<Clie
         None => rustls_native_certs::load_native_certs().certs,
     });
     ensure!(!roots.is_empty(), "there is no certificate of a CA; name a PEM file with sslrootcert or --store-ca");
-    let builder = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+    let builder = ClientConfig::builder_with_provider(spalla_broker::tls::provider());
     let builder = builder.with_safe_default_protocol_versions()?.with_root_certificates(roots);
     match (read("sslcert")?, read("sslkey")?) {
         (None, None) => Ok(builder.with_no_client_auth()),

@@ -1,7 +1,7 @@
 //! What goes into a database and comes back.
 
 use super::StoreError;
-use rusqlite::types::{ToSqlOutput, ValueRef};
+use rusqlite::types::{Assign, ValueRef};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::json;
@@ -126,13 +126,14 @@ impl From<Vec<u8>> for Value {
 }
 
 impl rusqlite::ToSql for Value {
-    fn to_sql(&self) -> rusqlite::Result<ToSqlOutput<'_>> {
-        Ok(ToSqlOutput::Borrowed(match self {
+    fn to_sql(&self, target: Assign) -> rusqlite::Result<()> {
+        let value = match self {
             Self::Null => ValueRef::Null,
             Self::Number(number) => ValueRef::Integer(*number),
             Self::Text(text) => ValueRef::Text(text.as_bytes()),
             Self::Bytes(bytes) => ValueRef::Blob(bytes),
-        }))
+        };
+        rusqlite::ToSql::to_sql(&value, target)
     }
 }
 

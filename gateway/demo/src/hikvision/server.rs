@@ -114,7 +114,7 @@ fn has_password(request: &Request) -> bool {
     let Some(fields) = request.authorization.as_deref().and_then(|header| header.strip_prefix("Digest ")) else { return false };
     let fields: BTreeMap<&str, &str> = fields.split(',').filter_map(|field| field.trim().split_once('=')).collect();
     let field = |name: &str| fields.get(name).map_or("", |value| value.trim_matches('"'));
-    let hash = |parts: &[&str]| format!("{:x}", Md5::digest(parts.join(":")));
+    let hash = |parts: &[&str]| hex::encode(Md5::digest(parts.join(":")));
     let (login, target) = (hash(&[USER, REALM, PASSWORD]), hash(&[&request.method, &request.target]));
     field("response") == hash(&[&login, field("nonce"), field("nc"), field("cnonce"), "auth", &target])
 }

@@ -4,7 +4,7 @@ use super::bitmap::Bitmap;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use resvg::tiny_skia::{Color, Pixmap, Transform};
-use resvg::usvg::{ImageHrefResolver, Options, Tree};
+use resvg::usvg::{ImageHrefResolver, Options, Resolvers, Tree};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// Of all pictures in a file together. A small file can claim a size that fills the memory.
@@ -41,17 +41,17 @@ fn read(file: &[u8]) -> Option<Tree> {
         format!(r#"<svg xmlns="http://www.w3.org/2000/svg" {size}><image {size} href="data:;base64,{data}"/></svg>"#)
     });
     let (pixels, embedded) = (AtomicUsize::new(0), ImageHrefResolver::default_data_resolver());
-    let image_href_resolver = ImageHrefResolver {
-        resolve_data: Box::new(move |media_type, data, options| {
+    let image_href = ImageHrefResolver {
+        resolve_data: Box::new(move |media_type, data, options, resolvers| {
             let size = imagesize::blob_size(&data).ok()?;
             let more = size.width.checked_mul(size.height).filter(|more| *more <= PIXELS_MAX)?;
-            (pixels.fetch_add(more, Ordering::Relaxed) + more <= PIXELS_MAX).then(|| embedded(media_type, data, options))?
+            (pixels.fetch_add(more, Ordering::Relaxed) + more <= PIXELS_MAX).then(|| embedded(media_type, data, options, resolvers))?
         }),
         // A drawing must not read the files of this machine.
-        resolve_string: Box::new(|_, _| None),
+        resolve_string: Box::new(|_, _, _| None),
     };
-    let options = Options { image_href_resolver, max_depth: DEPTH_MAX, ..Options::default() };
-    Tree::from_data(wrapped.as_ref().map_or(file, String::as_bytes), &options).ok()
+    let options = Options { max_depth: DEPTH_MAX, ..Options::default() };
+    Tree::from_data(wrapped.as_ref().map_or(file, String::as_bytes), &options, &Resolvers { image_href }).ok()
 }
 
 /// `tone` changes a grey from 0, which is black, to 1.

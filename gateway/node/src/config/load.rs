@@ -149,8 +149,7 @@ fn explain(error: figment::Error) -> String {
         .into_iter()
         .map(|error| {
             let key = error.path.join(".");
-            let source =
-                error.metadata.as_ref().filter(|source| source.name.starts_with("environment")).map(|source| source.name.to_string());
+            let source = error.origins().iter().map(|origin| origin.metadata.name.to_string()).find(|name| name.starts_with("environment"));
             let prefix = if key.is_empty() { String::new() } else { format!("`{key}`: ") };
             format!("{prefix}{}{}", error.kind, source.map(|name| format!(" (from {name})")).unwrap_or_default())
         })

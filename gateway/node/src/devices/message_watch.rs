@@ -99,7 +99,7 @@ impl MessageWatch {
     /// Starts watching. `None` if there are too many watchers.
     pub fn subscribe(self: &Arc<Self>) -> Option<Watcher> {
         let increment = |watchers: usize| (watchers < WATCHERS_MAX).then_some(watchers + 1);
-        self.watchers.fetch_update(Ordering::Relaxed, Ordering::Relaxed, increment).ok()?;
+        self.watchers.try_update(Ordering::Relaxed, Ordering::Relaxed, increment).ok()?;
         Some(Watcher { watch: self.clone() })
     }
 

@@ -6,13 +6,13 @@ use parking_lot::Mutex;
 use reqwest::{Certificate, Client, ClientBuilder, Identity, Url, redirect};
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::ring::default_provider;
 use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls13_signature_with_raw_key};
 use rustls::{CertificateError, ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
+use spalla_broker::tls::{install_provider, provider};
 use spalla_shared::problem::Problem;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -106,7 +106,7 @@ impl HttpClient {
 
     fn builder(&self) -> ClientBuilder {
         // Also installed at startup; a second call has no effect.
-        let _ = default_provider().install_default();
+        install_provider();
         self.protect(Client::builder().redirect(redirect::Policy::none()).user_agent(USER_AGENT).connect_timeout(CONNECT_TIMEOUT))
     }
 }
@@ -141,7 +141,7 @@ fn certificates(pem: &str) -> Option<Vec<CertificateDer<'static>>> {
 
 /// `None`: `identity` is not a certificate with its key.
 fn tls_config(trust: Arc<Trust>, identity: Option<&str>) -> Option<ClientConfig> {
-    let config = ClientConfig::builder_with_provider(default_provider().into()).with_safe_default_protocol_versions().ok()?;
+    let config = ClientConfig::builder_with_provider(provider()).with_safe_default_protocol_versions().ok()?;
     let config = config.dangerous().with_custom_certificate_verifier(trust);
     match identity {
         Some(pem) => config.with_client_auth_cert(certificates(pem)?, PrivateKeyDer::from_pem_slice(pem.as_bytes()).ok()?).ok(),
@@ -163,7 +163,7 @@ impl Trust {
         let pins = authorities.iter().map(fingerprint).collect();
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(authorities);
-        let authorities = WebPkiServerVerifier::builder_with_provider(roots.into(), default_provider().into()).build().ok();
+        let authorities = WebPkiServerVerifier::builder_with_provider(roots.into(), provider()).build().ok();
         Self { pins, authorities, ..Self::default() }
     }
 }
@@ -215,7 +215,7 @@ impl ServerCertVerifier for Trust {
 }
 
 fn algorithms() -> WebPkiSupportedAlgorithms {
-    default_provider().signature_verification_algorithms
+    provider().signature_verification_algorithms
 }
 
 fn fingerprint(certificate: &CertificateDer) -> String {

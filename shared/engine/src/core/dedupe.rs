@@ -9,6 +9,7 @@ use spalla_shared::erasure::Erasure;
 use spalla_shared::event::Event;
 use spalla_shared::id::InstanceId;
 use spalla_shared::time::Timestamp;
+use spalla_shared::unicode::Letter;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -102,7 +103,7 @@ pub fn insert_if_new(context: &mut ApplyContext, key: Arc<str>) -> bool {
 /// Removes the keys that name the person. Cards wait meanwhile, so the source of many events is checked once.
 pub(crate) fn erase(keys: &mut SharedMap<Arc<str>, DedupeEntry>, erasure: &Erasure) {
     // An id of letters only is replaced in no text, but here it costs nothing.
-    let is_id = |word: &str| !erasure.is_id_shared && !word.is_empty() && word.chars().all(char::is_alphabetic) && erasure.is_id(word);
+    let is_id = |word: &str| !erasure.is_id_shared && !word.is_empty() && word.chars().all(char::is_letter) && erasure.is_id(word);
     let is_named = |text: &str| erasure.erase_text(text).is_some() || text.split([':', ' ', '/']).any(is_id);
     let (mut last_source, mut is_source_named) = (String::new(), false);
     keys.retain(|key, _| {

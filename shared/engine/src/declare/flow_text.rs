@@ -1,5 +1,6 @@
 //! Finds the names of resources in the texts of a flow document.
 
+use spalla_shared::unicode::Letter;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 
@@ -33,7 +34,7 @@ pub(super) fn names_actor(document: &Value, actor: &str) -> bool {
 
 /// Whether `text` contains `word`, and not only as a part of a longer name.
 pub(super) fn contains_word(text: &str, word: &str) -> bool {
-    let is_part = |next: Option<char>| next.is_some_and(|next| next.is_alphanumeric() || matches!(next, '-' | '_' | '/' | '@'));
+    let is_part = |next: Option<char>| next.is_some_and(|next| next.is_letter_or_digit() || matches!(next, '-' | '_' | '/' | '@'));
     text.match_indices(word).any(|(start, found)| {
         let (before, after) = (text[..start].chars().next_back(), &text[start + found.len()..]);
         // A dot can end a sentence, or continue an address.

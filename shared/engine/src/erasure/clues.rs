@@ -2,6 +2,7 @@
 //! runs of letters and digits of one of their texts, next to each other. Never used by `apply`.
 
 use serde::Serialize;
+use spalla_shared::unicode::{Case, Letter};
 
 /// What JSON writes for characters that are neither letters nor digits. The backslash comes first.
 const ESCAPES: [&str; 5] = ["\\\\", "\\\"", "\\n", "\\r", "\\t"];
@@ -56,8 +57,8 @@ impl Clues {
 fn runs(text: &str) -> String {
     if !text.is_ascii() {
         // The lower case of a sigma depends on what follows it.
-        let lower = text.to_lowercase().replace('ς', "σ");
-        let parts: Vec<&str> = lower.split(|letter: char| !letter.is_alphanumeric()).filter(|run| !run.is_empty()).collect();
+        let lower = text.lower_case().replace('ς', "σ");
+        let parts: Vec<&str> = lower.split(|letter: char| !letter.is_letter_or_digit()).filter(|run| !run.is_empty()).collect();
         return format!(" {} ", parts.join(" "));
     }
     // The same without decoding: a preview reads every person and device.

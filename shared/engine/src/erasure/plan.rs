@@ -12,6 +12,7 @@ use spalla_shared::erasure::{Erasure, forms_of_id, is_specific};
 use spalla_shared::id::{Actor, InstanceId, PersonId};
 use spalla_shared::resource::policy::ChangeKind;
 use spalla_shared::resource::{ResourceKey, ResourceKind};
+use spalla_shared::unicode::Case;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -243,9 +244,9 @@ fn sharing<'t>(groups: Groups, subject: &Subject, texts: &BTreeSet<&'t str>) -> 
         if !clues.are_in(other) {
             return;
         }
-        let longer = other.to_lowercase();
+        let longer = other.lower_case();
         for (text, _, sharing) in &mut found {
-            let part = text.to_lowercase();
+            let part = text.lower_case();
             sharing.is_part_of_other |= longer != part && longer.contains(&part);
         }
         if any.erase_text(other).is_none() {

@@ -284,6 +284,7 @@ fn erase_actor(actor: &mut Actor, erasure: &Erasure) {
 mod tests {
     use super::*;
     use crate::state::journey::{Journey, Step, StepKind};
+    use spalla_shared::unicode::Case;
 
     #[test]
     fn what_a_visit_had_before_a_correction_is_erased_too() {
@@ -295,7 +296,7 @@ mod tests {
             let journey = Journey { visitor_id: visitor_id.into(), former, ..Journey::default() };
             let mut visit = Visit { journey: Some(Box::new(journey)), ..Visit::new(at) };
             erase_visit(&InstanceId::new("visit"), &mut visit, &erasure);
-            assert!(!format!("{visit:?}").to_lowercase().contains("vera"), "{visit:?}");
+            assert!(!format!("{visit:?}").lower_case().contains("vera"), "{visit:?}");
         }
     }
 
@@ -310,7 +311,7 @@ mod tests {
         erase_visits(&mut state, &Erasure::new("erased-2", "salt", at, "kai", ["Kai Berg"]));
         assert!(std::ptr::eq(&state.visits[&id], &copy.visits[&id]));
         erase_visits(&mut state, &Erasure::new("erased-1", "salt", at, "vera", ["Vera Lind"]));
-        assert_eq!([&state, &copy].map(|state| format!("{:?}", state.visits).to_lowercase().matches("vera").count()), [0, 4]);
+        assert_eq!([&state, &copy].map(|state| format!("{:?}", state.visits).lower_case().matches("vera").count()), [0, 4]);
     }
 
     #[test]

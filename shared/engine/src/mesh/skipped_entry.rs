@@ -12,6 +12,7 @@ use crate::state::{State, TimerKind};
 use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::event::OwnEvent;
+use spalla_shared::unicode::Letter;
 use spalla_shared::value::Value;
 
 /// Skipped entries that the state remembers, the newest ones.
@@ -34,7 +35,7 @@ pub fn find_suspect(state: &State, command: &Command) -> Suspect {
     };
     // The debug format of an enum starts with the variant's name.
     let debug = format!("{:?}", command.without_plan());
-    let name = debug.split(|letter: char| !letter.is_alphanumeric()).next().unwrap_or_default();
+    let name = debug.split(|letter: char| !letter.is_letter_or_digit()).next().unwrap_or_default();
     Suspect { command: name.into(), instance, flow, event, effect, timer }
 }
 

@@ -17,6 +17,7 @@ use spalla_shared::field::FieldType;
 use spalla_shared::flow::plan::{ARRIVAL, MEASURE, Plan, TaskKind, Template};
 use spalla_shared::id::{Actor, InstanceId};
 use spalla_shared::resource::Register;
+use spalla_shared::unicode::Letter;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -175,7 +176,7 @@ fn ask_again(interpreter: &mut Interpreter, register: &Register, id: &InstanceId
 /// The names after `$entry.` in the arguments of a task.
 fn fields_read_by(definition: &Value) -> Vec<String> {
     let arguments = definition.get("with").map(Value::to_json).unwrap_or_default();
-    let name = |rest: &str| rest.chars().take_while(|letter| letter.is_alphanumeric() || *letter == '_').collect();
+    let name = |rest: &str| rest.chars().take_while(|letter| letter.is_letter_or_digit() || *letter == '_').collect();
     arguments.split("$entry.").skip(1).map(name).collect()
 }
 

@@ -3,6 +3,7 @@
 use super::shared_map::SharedSet;
 use spalla_shared::id::PersonId;
 use spalla_shared::resource::Person;
+use spalla_shared::unicode::Letter;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 /// Ids by a hash of their other names. Somebody whose only name is their id in lower case takes no room here.
@@ -28,7 +29,7 @@ impl NameIndex {
 /// The form in which names are compared. Signs such as the Kelvin sign, whose lower case is an ASCII letter, stay: they would let one
 /// address pass for another.
 pub fn fold(name: &str) -> String {
-    let lower = |letter: char| letter.to_lowercase().next().filter(|lower| lower.is_ascii() == letter.is_ascii()).unwrap_or(letter);
+    let lower = |letter: char| letter.small().next().filter(|lower| lower.is_ascii() == letter.is_ascii()).unwrap_or(letter);
     name.trim().chars().map(lower).collect()
 }
 

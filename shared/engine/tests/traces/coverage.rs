@@ -8,6 +8,7 @@ use spalla_engine::{Command, Entry, State, apply, command};
 use spalla_shared::envelope;
 use spalla_shared::id::GroupId;
 use spalla_shared::semantics::VERSION;
+use spalla_shared::unicode::Letter;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 use std::fmt::Debug;
@@ -208,12 +209,12 @@ pub fn names_in(command: &Command) -> BTreeSet<String> {
     let text = debug_beginning(command);
     let outside_of_strings = text.replace("\\\"", "").split('"').step_by(2).collect::<String>();
     let outer = variant(command);
-    let words = outside_of_strings.split(|letter: char| !letter.is_alphanumeric()).filter(|word| word.starts_with(char::is_uppercase));
+    let words = outside_of_strings.split(|letter: char| !letter.is_letter_or_digit()).filter(|word| word.starts_with(char::is_capital));
     words.map(|word| format!("{outer} {word}")).chain([outer.clone()]).collect()
 }
 
 fn variant(value: &impl Debug) -> String {
-    debug_beginning(value).chars().take_while(|letter| letter.is_alphanumeric()).collect()
+    debug_beginning(value).chars().take_while(|letter| letter.is_letter_or_digit()).collect()
 }
 
 /// Formatting all of a large deploy would be slow.

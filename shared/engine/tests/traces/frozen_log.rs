@@ -10,6 +10,7 @@ use spalla_engine::{ApplyOutput, Entry, State, apply};
 use spalla_shared::envelope;
 use spalla_shared::id::GroupId;
 use spalla_shared::semantics::VERSION;
+use spalla_shared::unicode::Letter;
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::Path;
@@ -87,7 +88,7 @@ fn apply_all(groups: &mut Groups, entries: &[(GroupId, Entry)], text: &mut Strin
 /// Prints the reply, the effects and the records for people; the hash also covers their other fields, and the traces of tasks.
 fn print(group: &GroupId, entry: &Entry, applied: &ApplyOutput, text: &mut String) {
     let command = format!("{:?}", entry.command);
-    let name = command.split(|letter: char| !letter.is_alphanumeric()).next().unwrap_or_default();
+    let name = command.split(|letter: char| !letter.is_letter_or_digit()).next().unwrap_or_default();
     writeln!(text, "{group} {} {name} {}", entry.index, json(&applied.reply)).unwrap();
     for record in &applied.records {
         let line = match &record.body {

@@ -12,6 +12,7 @@ mod series;
 mod tests;
 mod zones;
 
+use crate::unicode::Case;
 use crate::value::Value;
 use component::{Component, Line};
 use jiff::Timestamp;
@@ -130,7 +131,7 @@ fn to_values(dates: &[Occurrence], zone: &TimeZone) -> Vec<Value> {
 fn details(event: &Component) -> Vec<(&'static str, Value)> {
     let texts = ["uid", "summary", "description", "location"].map(|key| (key, event.get(key).map(|line| Value::from(line.text()))));
     let others = [
-        ("status", event.get("STATUS").map(|line| Value::from(line.value.trim().to_lowercase()))),
+        ("status", event.get("STATUS").map(|line| Value::from(line.value.trim().lower_case()))),
         ("organizer", event.get("ORGANIZER").map(Line::person)),
         ("attendees", Some(Value::array(event.all("ATTENDEE").map(Line::person).collect()))),
     ];

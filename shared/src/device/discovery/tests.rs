@@ -2,6 +2,7 @@ use super::*;
 use crate::device::convention::{Codec, CompiledConvention, OutgoingCommand, RawMessage, TemplateRenderer};
 use crate::device::{CommandClass, FailMode};
 use crate::time::Timestamp;
+use crate::unicode::Case;
 
 const LOCK: &str = r#"{"~": "esp/front", "name": "Front", "stat_t": "~/lock/state", "cmd_t": "~/lock/command", "avty_t": "~/status",
     "uniq_id": "front1", "ret": true, "dev": {"ids": "aa", "name": "Front door"}}"#;
@@ -104,7 +105,7 @@ fn payloads_match_in_json_and_python_notation() {
 fn commands(profile: &Profile) -> Vec<String> {
     let all = profile.capabilities.iter().flat_map(|capability| &capability.commands);
     let payload = |name: &str| profile.convention.as_ref().unwrap().commands[name].publish.payload.clone().unwrap();
-    all.map(|(name, spec)| format!("{name} {:?} {}", spec.class, payload(name)).to_lowercase()).collect()
+    all.map(|(name, spec)| format!("{name} {:?} {}", spec.class, payload(name)).lower_case()).collect()
 }
 
 #[test]

@@ -82,7 +82,7 @@ impl<'t> Builder<'t> {
         while let Some(event) = parser.next_event() {
             let (event, span) = event.map_err(|error| syntax_error(&error))?;
             match event {
-                Event::DocumentEnd => {
+                Event::DocumentEnd { .. } => {
                     self.anchors.clear();
                     self.earlier_nodes += std::mem::take(&mut self.nodes);
                     (self.start, self.expanded_len) = (None, 0);
@@ -104,7 +104,7 @@ impl<'t> Builder<'t> {
 
     fn handle_event(&mut self, event: Event, span: &Span) -> Result<(), ParseError> {
         match event {
-            Event::Scalar(text, style, anchor, tag) => {
+            Event::Scalar { value: text, style, anchor_id: anchor, tag, .. } => {
                 let core = tag.as_deref().map(|tag| tag.core_suffix().map(str::to_owned).ok_or_else(|| tag.to_string()));
                 let value = match core {
                     Some(Err(tag)) => return Err(self.error_at("bad-tag", span, format!("unknown tag `{tag}`; remove it"))),
@@ -112,7 +112,9 @@ impl<'t> Builder<'t> {
                     Some(Ok(suffix)) if suffix != "bool" && suffix != "int" && suffix != "float" && suffix != "null" => {
                         return Err(self.error_at("bad-tag", span, format!("the tag `!!{suffix}` cannot be used for a scalar")));
                     }
-                    _ if style == ScalarStyle::Plain => parse_plain(&text).map_err(|message| self.error_at("bad-number", span, message))?,
+                    _ if matches!(style, ScalarStyle::Plain { .. }) => {
+                        parse_plain(&text).map_err(|message| self.error_at("bad-number", span, message))?
+                    }
                     _ => Value::string(&*text),
                 };
                 if self.expects_key() {
@@ -124,20 +126,20 @@ impl<'t> Builder<'t> {
                 self.record_anchor(anchor, &value, 1, 0);
                 self.add_value(value, 1);
             }
-            Event::SequenceStart(_, anchor, tag) => {
+            Event::SequenceStart { anchor_id: anchor, tag, .. } => {
                 self.begin_container(span, tag.is_some_and(|tag| !tag.is_yaml_core_schema_tag("seq")))?;
                 let pointer = self.next_pointer();
                 self.record_mark(pointer.clone(), span, None)?;
                 self.stack.push(Frame::Array { items: Vec::new(), pointer, anchor, nodes: 1 });
             }
-            Event::MappingStart(_, anchor, tag) => {
+            Event::MappingStart { anchor_id: anchor, tag, .. } => {
                 self.begin_container(span, tag.is_some_and(|tag| !tag.is_yaml_core_schema_tag("map")))?;
                 let pointer = self.next_pointer();
                 self.record_mark(pointer.clone(), span, None)?;
                 self.stack.push(Frame::Object { fields: Object::new(), key: None, duplicate: false, pointer, anchor, nodes: 1 });
             }
-            Event::SequenceEnd | Event::MappingEnd => self.end_container(),
-            Event::Alias(anchor) => {
+            Event::SequenceEnd { .. } | Event::MappingEnd { .. } => self.end_container(),
+            Event::Alias { anchor_id: anchor, .. } => {
                 if self.expects_key() {
                     return Err(self.error_at("bad-key", span, "an alias cannot be a key".into()));
                 }

@@ -8,12 +8,12 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use chacha20poly1305::aead::{Aead, OsRng, Payload};
-use chacha20poly1305::{ChaCha20Poly1305, KeyInit, Nonce};
+use chacha20poly1305::aead::{Aead, Generate, Payload};
+use chacha20poly1305::{ChaCha20Poly1305, Key, KeyInit, Nonce};
 use hpke::kdf::HkdfSha256;
 use hpke::kem::DhP256HkdfSha256 as Kem;
 use hpke::{Deserializable, OpModeR, OpModeS, Serializable};
-use p256::elliptic_curve::sec1::ToEncodedPoint;
+use p256::elliptic_curve::sec1::ToSec1Point;
 use p256::pkcs8::{DecodePrivateKey, DecodePublicKey, EncodePrivateKey, LineEnding};
 use spalla_engine::state::secret::SealedSecret;
 use std::collections::BTreeSet;
@@ -37,7 +37,7 @@ pub struct PrivateKey {
 
 impl PrivateKey {
     pub fn generate() -> Self {
-        p256::SecretKey::random(&mut OsRng).into()
+        p256::SecretKey::generate().into()
     }
 
     /// Reads a PEM file.
@@ -88,12 +88,12 @@ impl From<p256::SecretKey> for PrivateKey {
 /// `None`: one of `recipients` is not a public key.
 pub fn seal(name: &str, destination: &str, value: &str, recipients: &BTreeSet<Arc<str>>) -> Option<Arc<SealedSecret>> {
     // Used for one message only, so the nonce can be constant.
-    let key = ChaCha20Poly1305::generate_key(&mut OsRng);
+    let key = Key::generate();
     let payload = Payload { msg: value.as_bytes(), aad: &purpose(name, destination) };
     let ciphertext = BASE64.encode(ChaCha20Poly1305::new(&key).encrypt(&Nonce::default(), payload).ok()?).into();
     let wrap = |recipient: &Arc<str>| {
         let public = Deserializable::from_bytes(&hex::decode(&**recipient).ok()?).ok()?;
-        let sealed = hpke::single_shot_seal::<KeyCipher, HkdfSha256, Kem, _>(&OpModeS::Base, &public, CONTEXT, &key, &[], &mut OsRng);
+        let sealed = hpke::single_shot_seal::<KeyCipher, HkdfSha256, Kem>(&OpModeS::Base, &public, CONTEXT, &key, &[]);
         let (encapsulated, wrapped) = sealed.ok()?;
         Some((recipient.clone(), BASE64.encode([&encapsulated.to_bytes()[..], &wrapped].concat()).into()))
     };
@@ -108,7 +108,7 @@ pub fn public_keys(certificates: &[u8]) -> BTreeSet<Arc<str>> {
 }
 
 fn to_hex(key: &p256::PublicKey) -> Arc<str> {
-    hex::encode(key.to_encoded_point(false)).into()
+    hex::encode(key.to_sec1_point(false)).into()
 }
 
 fn purpose(name: &str, destination: &str) -> Vec<u8> {

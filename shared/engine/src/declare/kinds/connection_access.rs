@@ -6,6 +6,7 @@ use spalla_shared::connector::{Connection, ConnectionAccess, Connector};
 use spalla_shared::id::DeviceId;
 use spalla_shared::resource::policy::{PolicyAction, PolicyMode};
 use spalla_shared::resource::{Area, Device, PassbackRule, Policy};
+use spalla_shared::unicode::Letter;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -102,7 +103,7 @@ fn check_access(after: &AfterDeploy, connection: &Connection, access: &Connectio
 /// When the result of such an expression changes cannot be known in advance.
 fn reads_clock_at_doors(policy: &Policy) -> bool {
     let scope = &policy.applies_to;
-    let mut words = scope.when.iter().chain(&policy.require.condition).flat_map(|text| text.split(|sign: char| !sign.is_alphanumeric()));
+    let mut words = scope.when.iter().chain(&policy.require.condition).flat_map(|text| text.split(|sign: char| !sign.is_letter_or_digit()));
     policy.mode == PolicyMode::Enforce
         && scope.actions.contains(&PolicyAction::Grant)
         && scope.flows.is_empty()

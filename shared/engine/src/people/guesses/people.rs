@@ -15,6 +15,7 @@ use crate::state::provenance::{self, Source};
 use spalla_shared::id::PersonId;
 use spalla_shared::names::share_a_word;
 use spalla_shared::resource::{BadgeKind, BadgeState, Person};
+use spalla_shared::unicode::Letter;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -145,7 +146,7 @@ pub(super) fn describe_leaver(state: &State, id: &str, occasion: Occasion) -> Fi
 /// The other entries for the same human: with the same user name, or with a common address and last name. This only ever ends access, so it
 /// asks for less than [`find_same`].
 fn duplicates_of<'a>(people: &'a DeclaredPeople, person: &Person) -> Vec<&'a Person> {
-    let has_full_name = |one: &Person| one.name.contains(char::is_alphabetic);
+    let has_full_name = |one: &Person| one.name.contains(char::is_letter);
     let is_namesake = |other: &Person| {
         has_full_name(person)
             && has_full_name(other)

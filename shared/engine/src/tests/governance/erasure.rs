@@ -26,6 +26,7 @@ use spalla_shared::erasure::Erasure;
 use spalla_shared::id::{Actor, GroupId, InstanceId, NodeId};
 use spalla_shared::resource::{Resource, ResourceKind};
 use spalla_shared::semantics::{GOVERNANCE, VERSION};
+use spalla_shared::unicode::Case;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
 
@@ -353,7 +354,7 @@ impl World {
             }
         }
         let sees_site = random.random();
-        let typed = pick(random, &[wanted.id.to_owned(), wanted.id.to_uppercase(), wanted.name.to_owned()]);
+        let typed = pick(random, &[wanted.id.to_owned(), wanted.id.upper_case(), wanted.name.to_owned()]);
         let first = self.plan(&typed, &[], sees_site);
         let subject = first.subject.unwrap_or_else(|| pick(random, &first.matches));
         let human = human_of(&subject).unwrap_or(wanted);

@@ -1,6 +1,7 @@
 use super::*;
 use crate::registers::figures::Tally;
 use spalla_shared::erasure::Erasure;
+use spalla_shared::unicode::Case;
 
 #[test]
 fn a_missed_target_is_the_work_of_the_owner_until_it_is_over() {
@@ -174,5 +175,5 @@ fn the_audit_trail_has_old_and_new_values_unless_they_are_personal() {
     erasure.add_text("Ada King");
     crate::registers::personal_data::erase_open(&mut yard.state, &erasure);
     let entry = serde_json::to_string(&yard.entry(&id)).unwrap();
-    assert!(entry.contains("P2") && !entry.to_lowercase().contains("ada"), "{entry}");
+    assert!(entry.contains("P2") && !entry.lower_case().contains("ada"), "{entry}");
 }

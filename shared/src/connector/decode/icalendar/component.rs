@@ -1,5 +1,6 @@
 //! The lines of a calendar, by component. The parsers of the known crates recurse with the nesting of the response, which has no limit.
 
+use crate::unicode::Case;
 use crate::value::Value;
 
 /// `ATTENDEE;CN="Vogel, Vera";ROLE=CHAIR:mailto:vera@example.com`
@@ -99,8 +100,8 @@ impl<'l> Line<'l> {
     pub fn person(&self) -> Value {
         let address = self.value.trim();
         let email = address.get(..7).filter(|scheme| scheme.eq_ignore_ascii_case("mailto:")).and_then(|_| address.get(7..));
-        let email = email.or(self.parameter("EMAIL")).map(|email| Value::from(email.to_lowercase()));
-        let parameter = |name| self.parameter(name).map(|value| Value::from(value.to_lowercase()));
+        let email = email.or(self.parameter("EMAIL")).map(|email| Value::from(email.lower_case()));
+        let parameter = |name| self.parameter(name).map(|value| Value::from(value.lower_case()));
         let fields = [
             ("email", email),
             ("name", self.parameter("CN").map(Value::from)),

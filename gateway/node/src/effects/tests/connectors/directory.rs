@@ -23,7 +23,10 @@ const SIZE_LIMIT_EXCEEDED: u8 = 4;
 pub static IDENTITY: LazyLock<(TlsAcceptor, String)> = LazyLock::new(|| {
     let key = rcgen::KeyPair::generate().unwrap();
     let certificate = rcgen::CertificateParams::new(vec!["127.0.0.1".to_owned()]).unwrap().self_signed(&key).unwrap();
-    let config = ServerConfig::builder().with_no_client_auth();
+    let config = ServerConfig::builder_with_provider(spalla_broker::tls::provider())
+        .with_safe_default_protocol_versions()
+        .unwrap()
+        .with_no_client_auth();
     let config = config.with_single_cert(vec![certificate.der().clone()], PrivateKeyDer::Pkcs8(key.serialize_der().into())).unwrap();
     (TlsAcceptor::from(Arc::new(config)), certificate.pem())
 });
