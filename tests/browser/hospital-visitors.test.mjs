@@ -85,8 +85,7 @@ async function openVisit(name) {
   await rita.getByRole("heading", { name }).first().waitFor();
 }
 
-async function passOf(name) {
-  await openVisit(name);
+async function shownPass() {
   await rita.shows("Show the pass");
   return (await company.command("visit", "pass", new URL(rita.url()).pathname.split("/").at(-1))).trim();
 }
@@ -110,7 +109,8 @@ test("the ward admits two visitors at a bed, and the door keeps the visiting hou
   await atTablet("Cem Silva", "301");
   await openWork(nora, "Admit Cem Silva");
 
-  const pass = await passOf("Ana Silva");
+  await openVisit("Ana Silva");
+  const pass = await shownPass();
   await company.opens(WARD, pass);
   await setVisitingHours(60, 180);
   await rita.shows("the pass opens no door before");
@@ -146,28 +146,43 @@ test("a sales representative gets in only with papers that have not expired", as
   await send(rita, /^Invite/);
   await rita.shows("Missing or expired: Representatives: Vaccinated until");
   await rita.save("papers");
+  const visit = new URL(rita.url()).pathname;
   await walkIn("Sales call", { name: "Sam Seller", email: "sam@pharma.example", host: "Nora Diaz" });
   await rita.getByText("is missing or has expired").waitFor();
+  await tablet.open("/kiosk?step=register");
+  await enter(tablet, { name: "Sam Seller", host: "Rita Ortiz" });
+  await Promise.all([tablet.waitForEvent("load"), tablet.locator("#kiosk-form button.primary").click()]);
+  await openWork(gus, "Security check: can Sam Seller");
+  await gus.getByText("its visitor cannot come in").waitFor();
+  await gus.save("second-try");
+  await send(gus, "Reject");
 
   await rita.open(entry);
   await rita.getByText(/^(Correct|Change)/).first().click();
   await enter(rita, { "Vaccinated until": localTime(ZONE, 48 * 60).slice(0, 10) });
   await send(rita, "Save");
-  await openVisit("Sam Seller");
+  await rita.open(visit);
   await send(rita, "Check in");
-  await company.opens(WARD, await passOf("Sam Seller"));
+  await company.opens(WARD, await shownPass());
 });
 
 test("a group of 30 is checked in, admitted and signed out at once, and the figures count them", async () => {
   const [from, end] = [0, 120].map((minutes) => localTime(ZONE, minutes).replace("T", " "));
   const names = Array.from({ length: 31 }, (_, index) => `Student ${String.fromCharCode(65 + (index % 26))}${"xy"[Math.floor(index / 26)]}`);
   await rita.open("/visits/import");
-  await rita.fill("#cells", ["Name\tHost\tFrom\tUntil", ...names.map((name) => `${name}\tnora\t${from}\t${end}`)].join("\n"));
+  const rows = [...names.map((name) => [name, "nora"]), ["Dora Dias", "", "a patient on Ward 3", "302"], ["Rex Rep", "nora", "Sales call"]];
+  const cells = rows.map((row) => [from, end, ...row].join("\t"));
+  await rita.fill("#cells", ["From\tUntil\tName\tHost\tKind of visit\tBed", ...cells].join("\n"));
   await rita.locator("main button.primary").click();
   await rita.locator("#import-preview").waitFor();
-  await send(rita, /31/);
+  assert.doesNotMatch(await rita.innerText("main"), /ignored/);
+  await send(rita, /33/);
+  await openVisit("Dora Dias");
+  assert.match(await rita.innerText("#visit-facts"), /Host\s+Ward 3.*Bed\s+302/s);
+  await openVisit("Rex Rep");
+  await rita.shows("Papers missing or expired");
   await openVisit(names[0]);
-  await rita.follow(/Group of 3\d/);
+  await rita.follow("Group of 31");
   const states = (state) => rita.locator("tr", { hasText: "Student" }).filter({ hasText: state }).count();
   for (const [action, state] of [["Check in", "Waiting"], ["Admit", "In the building"], ["Sign out", "Left"]]) {
     await rita.getByLabel(names[30]).uncheck();
@@ -183,6 +198,6 @@ test("a group of 30 is checked in, admitted and signed out at once, and the figu
   await rita.selectOption("#by", "kind");
   await Promise.all([rita.waitForEvent("load"), rita.locator("#groups button").click()]);
   const counts = await rita.locator("#groups tbody tr").evaluateAll((rows) => rows.map((row) => [row.cells[0].innerText, row.cells[1].innerText.trim()]));
-  assert.deepEqual(counts, [["Empty", "30"], ["A patient on ward 3", "4"], ["Sales call", "1"]]);
+  assert.deepEqual(counts, [["Empty", "31"], ["A patient on ward 3", "4"], ["Sales call", "1"]]);
   await rita.save("figures");
 });

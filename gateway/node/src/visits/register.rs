@@ -144,15 +144,8 @@ impl Register {
     pub fn obstacle(&self, visit: &Visit, now: Timestamp) -> Option<(Obstacle, Option<String>)> {
         visit.journey.as_ref()?.visit_kind.as_ref().filter(|_| !visit.state.has_ended())?;
         let state = self.building(visit.site.as_ref())?.state().read();
-        let at = now.max(visit.start());
-        let obstacle = conditions::obstacle(&state, visit, at)?;
-        let counts = match obstacle {
-            Obstacle::Papers => true,
-            // The check-in of a visitor who is late moves the end.
-            Obstacle::Closed => !visit.state.is_present() && visit.until > Some(now),
-            Obstacle::Full => !visit.state.is_present() && at == now,
-        };
-        counts.then(|| (obstacle, conditions::missing_paper(&state, visit, at)))
+        let obstacle = conditions::current_obstacle(&state, visit, now)?;
+        Some((obstacle, conditions::missing_paper(&state, visit, now.max(visit.start()))))
     }
 
     /// Whether the flow of the visit waits for a step of this kind, and so will act on it.

@@ -1,4 +1,4 @@
-//! What security has to decide before a visitor gets a pass: hits on the watch list, and blocks.
+//! What security has to decide before a visitor gets a pass: hits on the watch list, blocks, and visits whose kind keeps the visitor out.
 
 use super::watch_list::matching_entries;
 use spalla_consensus::GroupRef;
@@ -6,8 +6,10 @@ use spalla_engine::State;
 use spalla_engine::state::block::{Block, BlockTarget};
 use spalla_engine::state::journey::Journey;
 use spalla_engine::state::visit::{Visit, Visitor};
+use spalla_engine::visits::hours::Hours;
 use spalla_engine::visits::{conditions, namesakes};
 use spalla_shared::id::PersonId;
+use spalla_shared::time::Timestamp;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -24,9 +26,29 @@ pub fn open_entries(mesh: &GroupRef, group: &GroupRef, visit: &Visit) -> Vec<Arc
         let blocks = groups.iter().flat_map(|group| resembling_blocks(&group.state().read(), &visit.visitor, journey));
         entries.extend(blocks.collect::<BTreeSet<_>>());
     }
+    entries.extend(kept_out_namesakes(&group.state().read(), visit, journey, group.time_of_day().now));
     entries.retain(|entry| !journey.cleared.contains(entry));
     entries.extend(is_blocked.then(|| BLOCKED.into()));
     entries
+}
+
+/// Whoever is kept out by the kind of their visit can register once more, as an ordinary visitor or for another bed.
+fn kept_out_namesakes(building: &State, visit: &Visit, journey: &Journey, now: Timestamp) -> Vec<Arc<str>> {
+    let has_address =
+        |other: &Visitor| other.email.as_deref().zip(visit.visitor.email.as_deref()).is_some_and(|(a, b)| a.eq_ignore_ascii_case(b));
+    let is_kept_out = |other: &Visit, of_other: &Journey| {
+        visit.state.is_present()
+            && of_other.visit_kind.is_some()
+            && of_other.instance != journey.instance
+            && (of_other.name_key == journey.name_key || has_address(&other.visitor))
+            && Hours::of(building, other).is_on_day_of(now)
+            && conditions::current_obstacle(building, other, now).is_some()
+    };
+    building
+        .open_journeys()
+        .filter(|(_, other, of_other)| is_kept_out(other, of_other))
+        .map(|(id, ..)| format!("kept-out:{id}").into())
+        .collect()
 }
 
 fn resembling_blocks(state: &State, visitor: &Visitor, journey: &Journey) -> Vec<Arc<str>> {

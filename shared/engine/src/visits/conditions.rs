@@ -71,6 +71,17 @@ pub fn obstacle(state: &State, visit: &Visit, now: Timestamp) -> Option<Obstacle
     }
 }
 
+/// As [`obstacle`], for pages and for security: only what would keep the visitor out when they come, or keeps them out now.
+pub fn current_obstacle(state: &State, visit: &Visit, now: Timestamp) -> Option<Obstacle> {
+    let at = now.max(visit.start());
+    obstacle(state, visit, at).filter(|obstacle| match obstacle {
+        Obstacle::Papers => true,
+        // The check-in of a visitor who is late moves the end.
+        Obstacle::Closed => visit.until > Some(now),
+        Obstacle::Full => !visit.state.is_present() && at == now,
+    })
+}
+
 /// The first instant from `now` on at which the booked time and the visiting hours both let the visitor in.
 pub fn next_opening(state: &State, visit: &Visit, now: Timestamp) -> Option<Timestamp> {
     let schedule = kind_of(state, visit).ok()?.and_then(|kind| kind.schedule.as_deref().zip(visit.site.as_ref()));

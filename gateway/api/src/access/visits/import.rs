@@ -65,6 +65,8 @@ pub struct ListedVisit {
     pub name: String,
     pub visit: Option<NewVisit>,
     pub host_name: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kind_title: Option<String>,
     pub problem: Option<ListedVisitProblem>,
 }
 

@@ -58,6 +58,8 @@ figures-time-per-day = Übliche Dauer ({ $unit })
 figures-late-per-day = Verspätet pro Tag
 figures-compare = Vergleichen nach
 figures-no-value = Leer
+figures-visits = Besuche
+figures-visits-per-day = Besuche pro Tag
 figures-visits-late = Länger geblieben als gebucht
 figures-days-wrong = Wählen Sie 1 bis 366 Tage. Der erste Tag muss vor dem letzten liegen.
 

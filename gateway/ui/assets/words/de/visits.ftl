@@ -65,7 +65,7 @@ import-registered = { $count ->
     [one] Ein Besuch der Liste ist schon angemeldet.
    *[other] { $count } Besuche der Liste sind schon angemeldet.
 }
-import-columns = Die Spalten können in jeder Reihenfolge stehen und die üblichen Überschriften haben, zum Beispiel Name, Vorname, Firma, Telefon, E-Mail, Gastgeber, Raum, Datum, Von, Bis und Kennzeichen.
+import-columns = Die Spalten können in jeder Reihenfolge stehen und die üblichen Überschriften haben, zum Beispiel Name, Vorname, Firma, Telefon, E-Mail, Gastgeber, Raum, Datum, Von, Bis, Kennzeichen und Besuchsart mit ihren Feldern.
 import-row = Zeile { $row }
 import-missing = Diese Spalten fehlen
 import-missing-help = Fügen Sie sie hinzu, oder schreiben Sie diese Überschriften in die erste Zeile.
@@ -444,6 +444,7 @@ watch-names-hint = Vor- und Nachname. Trennen Sie andere Schreibweisen mit Semik
 watch-reason-hint = Nur die Sicherheit sieht ihn.
 screen-blocked = { $name } ist gesperrt. Um den Besuch zu erlauben, heben Sie zuerst die Sperre in der „Sperrliste“ auf: Eine Zustimmung hebt sie nicht auf.
 screen-block-lifted = { $name } war gesperrt. Die Sperre ist aufgehoben.
+screen-kept-out = Ein anderer Besuch von heute hat den Namen oder die E-Mail-Adresse von { $name }, und dieser Gast darf nicht herein: wegen der Nachweise, der Besuchszeiten oder der Zahl der Plätze. Wenn Sie zustimmen, öffnet der Ausweis dieses Besuchs Türen.
 screen-like-blocked = Ein Gast mit dem Namen oder der E-Mail-Adresse von { $name } ist gesperrt, und dies könnte dieselbe Person sein. Wenn Sie zustimmen, öffnet der Ausweis dieses Besuchs Türen.
 watch-hit = Auf der Beobachtungsliste: { $name }
 scan-invitation = Das ist der Code einer Einladung

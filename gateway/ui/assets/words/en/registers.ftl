@@ -58,6 +58,8 @@ figures-time-per-day = Usual time in { $unit }
 figures-late-per-day = Late per day
 figures-compare = Compare by
 figures-no-value = Empty
+figures-visits = Visits
+figures-visits-per-day = Visits per day
 figures-visits-late = Stayed longer than booked
 figures-days-wrong = Choose 1 to 366 days, with the first day before the last one.
 

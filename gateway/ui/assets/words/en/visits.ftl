@@ -65,7 +65,7 @@ import-registered = { $count ->
     [one] One visit of the list is registered already.
    *[other] { $count } visits of the list are registered already.
 }
-import-columns = Columns can have any order and the usual headings, for example Name, First name, Company, Phone, E-mail, Host, Room, Date, From, Until and Number plate.
+import-columns = Columns can have any order and the usual headings, for example Name, First name, Company, Phone, E-mail, Host, Room, Date, From, Until, Number plate, and Kind of visit with its fields.
 import-row = Row { $row }
 import-missing = These columns are missing
 import-missing-help = Add them, or write these headings into the first row.
@@ -444,6 +444,7 @@ watch-names-hint = First and last name. Separate other spellings with semicolons
 watch-reason-hint = Only security sees it.
 screen-blocked = { $name } is blocked. To allow the visit, lift the block under “Blocks” first: an approval does not lift it.
 screen-block-lifted = { $name } was blocked. The block has been lifted.
+screen-kept-out = Another visit of today has the name or the e-mail address of { $name }, and its visitor cannot come in: for the papers, the visiting hours or the number of places. If you approve, the pass of this visit opens doors.
 screen-like-blocked = A visitor with the name or the e-mail address of { $name } is blocked, and this may be the same person. If you approve, the pass of this visit opens doors.
 watch-hit = On the watch list: { $name }
 scan-invitation = This is the code of an invitation

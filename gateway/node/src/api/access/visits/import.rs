@@ -33,12 +33,10 @@ async fn serve(app: App, principal: Principal, request: PreviewVisitList) -> Res
 
 fn preview(app: &App, principal: &Principal, PreviewVisitList { query, body }: PreviewVisitList) -> Result<VisitListPreview, ApiError> {
     let site = query.site.as_ref().map_or_else(|| app.config.site.clone(), SiteId::new);
-    let zone = {
-        let mesh = app.group.state().read();
-        booking::may_receive(app, principal, &mesh, &site)?;
-        booking::reception(&mesh, &site, None)?;
-        crate::visits::building_view(&mesh, &site, "").time_zone
-    };
+    let mesh = app.group.state().read();
+    booking::may_receive(app, principal, &mesh, &site)?;
+    let kinds = booking::reception(&mesh, &site, None)?.kinds(&mesh);
+    let zone = crate::visits::building_view(&mesh, &site, "").time_zone;
     let (sheet, encoding) = (query.sheet.as_deref(), query.encoding.as_deref());
     let limits = format!("at most {ROWS_MAX} rows and {} KiB of text; split it", TEXT_LEN_MAX >> 10);
     let options = ListOptions { chosen: &[], without_header: &WITHOUT_HEADER, sheet, encoding, upload_limits: Some(&limits) };
@@ -49,6 +47,7 @@ fn preview(app: &App, principal: &Principal, PreviewVisitList { query, body }: P
         return Err(ApiError::invalid(format!("the list is too large: {limits}")));
     }
     import_row::restore_typed_times(&mut sheet);
+    import_row::name_columns_of_kinds(&mut sheet, &kinds);
     let zone = TimeZone::get(&zone).unwrap_or(TimeZone::UTC);
     let today = jiff::Timestamp::from_millisecond(app.group.time_of_day().now.millis()).unwrap_or_default().to_zoned(zone.clone()).date();
     let reader = MomentReader { zone, today: Some(today), month_first: query.month_first };
@@ -59,12 +58,23 @@ fn preview(app: &App, principal: &Principal, PreviewVisitList { query, body }: P
     for source in sheet.rows.iter().filter(|row| is_readable && (!row.is_marked || query.read_marked == Some(true))) {
         let Some(row) = sheet.row(source) else { continue };
         let name = import_row::visitor(&row).name;
-        let mut listed = ListedVisit { number: row.number, cells: source.cells.clone(), name, visit: None, host_name: None, problem: None };
-        let checked = import_row::visit(&row, &reader).and_then(|visit| {
+        let mut listed = ListedVisit {
+            number: row.number,
+            cells: source.cells.clone(),
+            name,
+            visit: None,
+            host_name: None,
+            kind_title: None,
+            problem: None,
+        };
+        let checked = import_row::kind(&row, &kinds).and_then(|kind| {
+            let values = kind.map(|kind| import_row::values(&sheet, source, kind));
+            let visit = NewVisit { values, ..import_row::visit(&row, &reader, kind)? };
+            listed.kind_title = kind.map(|kind| kind.label().to_owned());
             let (_, booking, _) = booking::check(app, principal, &site, &visit)?;
             if is_new(app, &booking, &earlier)? {
                 let host = booking.host.as_deref().unwrap_or_default();
-                listed.host_name = app.group.state().read().person(host).map(|person| person.name.to_string());
+                listed.host_name = Some(mesh.person_name(host));
                 listed.visit = Some(NewVisit { site: Some(site.to_string()), host: Some(host.into()), ..visit });
                 earlier.push(booking);
             }
@@ -90,7 +100,7 @@ fn is_new(app: &App, booking: &Booking, earlier: &[Booking]) -> Result<bool, Api
     let group = if booking.site.as_ref() == Some(&app.config.site) { app.reachable_group() } else { app.group.clone() };
     let state = group.state().read();
     // A list that is imported again must not invite twice because an address was corrected.
-    let named = Booking { visitor: Visitor { email: None, phone: None, ..visitor.clone() }, ..booking.clone() };
+    let named = Booking { visitor: Visitor { email: None, phone: None, ..visitor.clone() }, visit_kind: None, ..booking.clone() };
     let mut open = recognition::open_visits_of(&state, booking).chain(recognition::open_visits_of(&state, &named));
     let found = open.find(|(_, known)| known.host == *host && known.from < Some(terms.until) && Some(terms.from) < known.until);
     let Some((id, known)) = found else { return Ok(true) };
@@ -102,14 +112,18 @@ fn is_new(app: &App, booking: &Booking, earlier: &[Booking]) -> Result<bool, Api
         (&visitor.email, &known.visitor.email),
         (&visitor.phone, &known.visitor.phone),
     ];
-    if (old.from, old.until) == (terms.from, terms.until) && details.into_iter().all(|(new, old)| is_kept(new, old)) {
+    let old_kind = known.journey.as_ref().and_then(|journey| journey.visit_kind.as_ref());
+    let keeps_kind = booking.visit_kind.as_ref().is_none_or(|kind| old_kind == Some(kind) && old.values == terms.values);
+    if (old.from, old.until) == (terms.from, terms.until) && keeps_kind && details.into_iter().all(|(new, old)| is_kept(new, old)) {
         return Ok(false);
     }
     Err(refusal("name", "already-invited", format!("already invited for this time, with other details; change that visit ({id}) instead")))
 }
 
 fn problem(sheet: &Sheet, row: &Row, error: ApiError) -> ListedVisitProblem {
-    let Ok(RefusedField { field, reason }) = RefusedField::deserialize(&error.details) else {
+    // The message about a field of a kind names it, and says more than a reason.
+    let Some(RefusedField { field, reason }) = RefusedField::deserialize(&error.details).ok().filter(|_| error.details["fields"].is_null())
+    else {
         return ListedVisitProblem { message: error.message, ..ListedVisitProblem::default() };
     };
     let message = error.message.trim_start_matches(&format!("`{field}`: ")).to_owned();

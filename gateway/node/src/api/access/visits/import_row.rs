@@ -6,10 +6,14 @@ use jiff::civil::DateTime;
 use spalla_api::ApiError;
 use spalla_api::access::visits::booking::{NewCar, NewVisit, NewVisitor};
 use spalla_api::access::visits::import::UNCONFIRMED_DAYS_MAX;
-use spalla_api::lists::{Row, Sheet, mailbox};
+use spalla_api::lists::{Row, Sheet, SheetRow, mailbox};
+use spalla_api::search_text::folded;
+use spalla_shared::field::Field;
+use spalla_shared::resource::KindOfVisit;
 use spalla_systems::workbook::{ListColumn, Moment, MomentReader, Unreadable};
 
-pub const COLUMNS: [ListColumn; 14] = [
+const KIND: &str = "visit_kind";
+pub const COLUMNS: [ListColumn; 15] = [
     ("name", "Visitor name|Guest name|Full name|Besuchername|Vor- und Nachname|Name|Visitor|Guest|Besucher|Besucherin|Gast"),
     ("first_name", "First name|Given name|Vorname"),
     ("last_name", "Last name|Surname|Family name|Nachname|Familienname"),
@@ -35,6 +39,7 @@ pub const COLUMNS: [ListColumn; 14] = [
     ("until", "Until|To|Till|End|End time|Departure|Departure time|Bis|Ende|Endzeit|Abreise"),
     ("plate", "Plate|Number plate|License plate|Licence plate|Kennzeichen|Kfz-Kennzeichen|Autokennzeichen|Nummernschild"),
     ("status", "Status|Response|Antwort"),
+    (KIND, "Kind of visit|Type of visit|Visit kind|Visit type|Besuchsart|Art des Besuchs"),
 ];
 /// Parts of a status.
 const CANCELLED: [&str; 8] = ["cancel", "declin", "reject", "denied", "abgesagt", "absage", "abgelehnt", "storn"];
@@ -46,7 +51,7 @@ const KEY: &str = "list";
 
 pub fn missing_columns(sheet: &Sheet) -> Vec<String> {
     let has_ranges = sheet.rows.iter().filter_map(|row| sheet.row(row)).any(|row| range(&row).is_some());
-    let needed = [["name", "last_name"], ["host", "host"], ["from", "date"], ["until", if has_ranges { "from" } else { "end_date" }]];
+    let needed = [["name", "last_name"], ["host", KIND], ["from", "date"], ["until", if has_ranges { "from" } else { "end_date" }]];
     needed.into_iter().filter(|either| either.iter().all(|field| sheet.heading(field).is_none())).map(|[field, _]| field.into()).collect()
 }
 
@@ -62,18 +67,50 @@ pub fn visitor(row: &Row) -> NewVisitor {
     NewVisitor { name: name.into(), company: row.line("company"), email, phone: row.line("phone") }
 }
 
-pub fn visit(row: &Row, reader: &MomentReader) -> Result<NewVisit, ApiError> {
+pub fn visit(row: &Row, reader: &MomentReader, kind: Option<&KindOfVisit>) -> Result<NewVisit, ApiError> {
     if row.cell("status").is_some_and(|status| CANCELLED.iter().any(|word| status.to_lowercase().contains(word))) {
         return Err(refusal("status", "cell-cancelled", "the visit does not take place; remove the row"));
     }
     let [from, until] = period(row, reader)?.map(|at| Some(at.strftime("%Y-%m-%dT%H:%M").to_string()));
     // Without one, whoever imports the list would be the host.
     let host = row.cell("host").map(|cell| mailbox(cell).1).filter(|host| !host.is_empty());
-    let host = host.ok_or_else(|| refusal("host", "cell-host", "the host is missing"))?;
+    if host.is_none() && kind.is_none_or(|kind| kind.team.is_none()) {
+        return Err(refusal("host", "cell-host", "the host is missing"));
+    }
     let is_plate = |text: &String| !["yes", "ja", "x"].contains(&&*text.to_lowercase());
     let car = row.line("plate").map(|plate| NewCar { plate: Some(plate).filter(is_plate), charging: false });
-    let (host, room) = (Some(host.into()), row.line("room"));
-    Ok(NewVisit { visitor: visitor(row), host, from, until, room, car, key: Some(KEY.into()), ..NewVisit::default() })
+    let (host, room) = (host.map(Into::into), row.line("room"));
+    let visit_kind = kind.map(|kind| kind.name.to_string());
+    Ok(NewVisit { visitor: visitor(row), visit_kind, host, from, until, room, car, key: Some(KEY.into()), ..NewVisit::default() })
+}
+
+/// The kind that the row names by its title or its name.
+pub fn kind<'k>(row: &Row, offered: &[&'k KindOfVisit]) -> Result<Option<&'k KindOfVisit>, ApiError> {
+    let Some(cell) = row.line(KIND).map(|cell| folded(&cell)) else { return Ok(None) };
+    let named: Vec<_> = offered.iter().filter(|kind| [kind.label(), &kind.name].iter().any(|own| folded(own) == cell)).collect();
+    match named[..] {
+        [only] => Ok(Some(*only)),
+        _ => Err(refusal(KIND, "unknown-kind", "this building has no kind of visit with this title, or several")),
+    }
+}
+
+/// The position of the column whose heading is the title or the name of the field.
+fn column_of(sheet: &Sheet, field: &Field) -> Option<usize> {
+    sheet.columns.iter().position(|column| [field.label(), &field.name].iter().any(|own| folded(own) == folded(column.heading.trim())))
+}
+
+/// So that they do not count as ignored.
+pub fn name_columns_of_kinds(sheet: &mut Sheet, offered: &[&KindOfVisit]) {
+    for field in offered.iter().flat_map(|kind| &kind.fields) {
+        if let Some(position) = column_of(sheet, field).filter(|_| sheet.heading(KIND).is_some()) {
+            sheet.columns[position].field.get_or_insert_with(|| format!("field.{}", field.name));
+        }
+    }
+}
+
+pub fn values(sheet: &Sheet, row: &SheetRow, kind: &KindOfVisit) -> serde_json::Value {
+    let cell = |field: &Field| Some((field.name.to_string(), row.cells.get(column_of(sheet, field)?)?.clone()));
+    kind.fields.iter().filter_map(cell).collect()
 }
 
 fn period(row: &Row, reader: &MomentReader) -> Result<[DateTime; 2], ApiError> {
@@ -149,7 +186,7 @@ mod tests {
         let sheet = sheet(text);
         assert_eq!(missing_columns(&sheet), [""; 0]);
         let refused = |error: ApiError| ["field", "reason"].map(|key| error.details[key].as_str().unwrap()).join(" ");
-        visit(&sheet.row(&sheet.rows[0]).unwrap(), &reader).map_err(refused)
+        visit(&sheet.row(&sheet.rows[0]).unwrap(), &reader, None).map_err(refused)
     }
 
     #[test]
