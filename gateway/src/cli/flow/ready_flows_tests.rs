@@ -127,8 +127,6 @@ fn a_scenario_can_be_recorded_for_each_ready_flow() {
             let site = world.state.site_names().into_iter().find(|site| world.state.is_switched_on(&flow, Some(site))).unwrap();
             match recorder::record(world, &flow, &site, &recorder::Deviations::new()) {
                 Ok(recording) if recording.status == "completed" => {}
-                // Their input names a meeting or a pool, which generated data cannot know.
-                Ok(_) if ["booked-visit", "key-loan"].contains(&name) => {}
                 Ok(recording) => unfinished.push(format!("{name}: {}", recording.text)),
                 Err(reason) => unfinished.push(format!("{name}: {reason}")),
             }

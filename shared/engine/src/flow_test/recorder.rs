@@ -11,6 +11,7 @@ use crate::state::work_item::{WorkItem, WorkItemKind};
 use crate::state::{State, TimerKind};
 use serde_json::{Value as Json, json};
 use spalla_shared::device::CommandClass;
+use spalla_shared::flow::input_kinds::{self, InputKind};
 use spalla_shared::flow::plan::{Call, FlowKey, Plan, Schedule, TaskKind};
 use spalla_shared::flow::settings::{Reference, Setting, SettingKind};
 use spalla_shared::id::{Actor, DeviceId, SiteId};
@@ -23,6 +24,10 @@ const STEPS_MAX: usize = 30;
 const TIMERS_MAX: usize = 8;
 /// Devices that are tried as the source of the event that starts a flow.
 const SOURCES_MAX: usize = 20;
+/// An event that was sent this often is tried only after the timers. A flow that ignores it would otherwise never move on.
+const REPETITIONS_MAX: usize = 3;
+/// What connectors of calendars emit for a booking.
+const BOOKING_EVENT: &str = "visit.changed";
 
 /// What goes differently, by the reference of a task: `fails`, `unknown`, `silent`, `not-ok`, or `choose:` and a choice.
 pub type Deviations = BTreeMap<String, String>;
@@ -131,7 +136,9 @@ impl Recorder<'_> {
         let reports = entries::reports(&world.state).into_iter().map(|report| json!({ "event": Json::from(&report) }));
         let reports: Vec<Vec<Json>> =
             reports.flat_map(|step| [vec![step.clone()], vec![json!({ "wait": duration(LEAVING_TIME_MS) }), step]]).collect();
-        let mut attempts = reports.into_iter().chain(others.into_iter().chain(waits).map(|step| vec![step]));
+        let is_repeated = |step: &Json| self.steps.iter().filter(|earlier| *earlier == step).count() >= REPETITIONS_MAX;
+        let (repeated, others): (Vec<Json>, Vec<Json>) = others.into_iter().partition(is_repeated);
+        let mut attempts = reports.into_iter().chain(others.into_iter().chain(waits).chain(repeated).map(|step| vec![step]));
         answers.into_iter().any(|step| self.attempt(step, |_| true).is_ok())
             || attempts.any(|steps| self.attempt_all(steps, |run| task_records(&run.world) > before).is_ok())
     }
@@ -195,7 +202,20 @@ impl Recorder<'_> {
         let steps = self.steps.iter().filter_map(Json::as_object).flatten();
         text.extend(steps.map(|(key, value)| format!("  - {key}: {}\n", inline(value))));
         text.push_str(&format!("expect:\n  instance: {}\n  status: {status}\n", inline(&json!(&*self.plan.key.name))));
+        if self.is_refused() {
+            text.push_str("  output: { outcome: refused }\n");
+        }
         Recording { text, status, points }
+    }
+
+    fn is_refused(&self) -> bool {
+        let own = self.run.instance(Some(&self.plan.key.name));
+        self.run.world.records.iter().any(|record| match &record.body {
+            RecordBody::InstanceEnded { instance, output, .. } if Some(instance) == own.as_ref() => {
+                output.get("outcome").and_then(|outcome| outcome.as_str()) == Some("refused")
+            }
+            _ => false,
+        })
     }
 }
 
@@ -257,15 +277,10 @@ fn example(state: &State, plan: &Plan, setting: &Setting, site: &SiteId) -> Json
         SettingKind::Reference(Reference::Site) => json!(site.as_str()),
         SettingKind::Reference(Reference::Device) => json!(devices(state, site).next().map(|device| device.id.as_str())),
         SettingKind::Reference(Reference::Door | Reference::Place) => json!(door(state, site).map(|(door, _)| door.as_str())),
-        SettingKind::Reference(Reference::Area) => {
-            json!(state.areas.values().find(|area| area.doors.iter().all(|door| door.site() == *site)).map(|area| &*area.name))
-        }
+        SettingKind::Reference(Reference::Area) => json!(areas(state, site).first()),
         SettingKind::Reference(Reference::Role) => json!(state.people.values().flat_map(|person| &person.roles).next().map(|role| &**role)),
         SettingKind::Reference(Reference::Person) => json!(person(state)),
-        SettingKind::Reference(Reference::Pool) => {
-            let mut usable = state.pools.values().map(|known| &known.pool).filter(|pool| pool.site.as_ref().is_none_or(|own| own == site));
-            json!(usable.next().map(|pool| &*pool.name))
-        }
+        SettingKind::Reference(Reference::Pool) => json!(pools(state, site).first()),
         SettingKind::Reference(Reference::Connection) => json!(connection(state, plan, &setting.name)),
         SettingKind::Boolean => json!(true),
         SettingKind::Integer | SettingKind::Number => setting.schema.get("minimum").map_or(json!(1), Json::from),
@@ -284,6 +299,35 @@ fn connection<'a>(state: &'a State, plan: &Plan, setting: &str) -> Option<&'a st
         connector.is_some_and(|connector| operations.iter().all(|operation| connector.operations.contains_key(*operation)))
     });
     fitting.map(|connection| &*connection.name)
+}
+
+fn areas<'a>(state: &'a State, site: &SiteId) -> Vec<&'a str> {
+    state.areas.values().filter(|area| area.doors.iter().all(|door| door.site() == *site)).map(|area| &*area.name).collect()
+}
+
+fn pools<'a>(state: &'a State, site: &SiteId) -> Vec<&'a str> {
+    let usable = state.pools.values().map(|known| &known.pool).filter(|pool| pool.site.as_ref().is_none_or(|own| own == site));
+    usable.map(|pool| &*pool.name).collect()
+}
+
+/// Replaces the examples for pools, areas and people in `input` that the building does not have.
+fn name_what_exists(state: &State, plan: &Plan, site: &SiteId, input: &mut Json) {
+    for (name, kind) in state.flow(&plan.key).map(|flow| input_kinds::of(&flow.document)).unwrap_or_default() {
+        let Some(field) = input.get_mut(name.as_str()) else { continue };
+        let example = field.as_str().unwrap_or_default();
+        let existing = match kind {
+            InputKind::Pool => pools(state, site),
+            InputKind::Area => areas(state, site),
+            InputKind::Credential | InputKind::Number => continue,
+            _ if state.has_person(example) => continue,
+            _ => Vec::from_iter(person(state)),
+        };
+        if !existing.contains(&example)
+            && let Some(first) = existing.first()
+        {
+            *field = json!(first);
+        }
+    }
 }
 
 fn devices<'a>(state: &'a State, site: &SiteId) -> impl Iterator<Item = &'a Device> {
@@ -315,6 +359,12 @@ fn starts(state: &State, plan: &Plan, site: &SiteId) -> Vec<Json> {
     if let Some(Schedule::On(selection)) = &plan.schedule
         && let Some(mut event) = generate::start_events(selection, plan).first().map(|event| Json::from(event.fields()))
     {
+        if event["type"] == BOOKING_EVENT {
+            event["data"] = json!({
+                "change": "created", "id": "booking-1", "name": "Vera Vogel", "email": "vera@example.org", "host": person(state),
+                "title": "Meeting", "place": "", "from": "2026-11-23T10:00:00Z", "until": "2026-11-23T11:00:00Z",
+            });
+        }
         let name = event["type"].as_str().and_then(|kind| kind.rsplit('.').next()).unwrap_or_default().to_owned();
         let reports_it = |device: &&Device| {
             let mut capabilities = state.profiles.get(&device.profile).into_iter().flat_map(|profile| &profile.capabilities);
@@ -347,6 +397,7 @@ fn starts(state: &State, plan: &Plan, site: &SiteId) -> Vec<Json> {
             *field = json!(value);
         }
     }
+    name_what_exists(state, plan, site, &mut input);
     if plan.process.is_some() {
         input["site"] = json!(site.as_str());
     }

@@ -12,6 +12,7 @@ mod requests;
 pub mod scenarios;
 pub mod settings;
 mod sources;
+mod stand_ins;
 pub(super) mod start_input;
 mod start_rights;
 pub mod versions;

@@ -1,5 +1,6 @@
 //! Plays scenarios of a flow that is not deployed yet, in virtual time, with the devices and people of this mesh.
 
+use super::stand_ins;
 use crate::api::{App, Routes};
 use spalla_api::flows::scenarios::{
     FailedFaultRun, FaultReport, PlayedScenario, RecordScenario, RecordedScenario, ScenarioMismatch, ScenarioPoint, TestFlow,
@@ -43,10 +44,14 @@ async fn run(app: App, TestFlow { body: request }: TestFlow) -> Result<Data<Vec<
     if scenarios.len() > SCENARIOS_MAX {
         return Err(ApiError::invalid(format!("{} scenarios; at most {SCENARIOS_MAX} can be played at once", scenarios.len())));
     }
+    let flow = first_flow(&drafts);
     let play = move |stage: Stage| {
         let mut results = Vec::new();
         for scenario in scenarios {
             let mut world = stage.world(scenario.given.clock, &scenario.given.time_zones)?;
+            if let (Some(flow), Some(site)) = (&flow, &scenario.given.building.site) {
+                stand_ins::declare(&mut world, flow, site)?;
+            }
             scenario.given.building.set_up(&mut world)?;
             let faults = (request.faults && results.is_empty()).then(|| Workload::of_scenario(&scenario, &world)).flatten();
             let faults = faults.map(|workload| with_faults(&workload, &world));
@@ -68,8 +73,7 @@ async fn run(app: App, TestFlow { body: request }: TestFlow) -> Result<Data<Vec<
 
 async fn record(app: App, RecordScenario { body: request }: RecordScenario) -> Result<Data<RecordedScenario>, ApiError> {
     let drafts = resource::read(&request.resources).map_err(invalid)?;
-    let flow = drafts.iter().find_map(|draft| if let Resource::Flow(flow) = draft { FlowKey::of(&flow.document) } else { None });
-    let flow = flow.ok_or_else(|| ApiError::invalid("`resources` has no flow"))?;
+    let flow = first_flow(&drafts).ok_or_else(|| ApiError::invalid("`resources` has no flow"))?;
     let site = {
         let state = app.group.state().read();
         let is_set_up = |site: &SiteId| state.is_switched_on(&flow, Some(site)) && state.missing_settings(&flow, Some(site)).is_empty();
@@ -77,12 +81,17 @@ async fn record(app: App, RecordScenario { body: request }: RecordScenario) -> R
         sites.find(is_set_up).unwrap_or_else(|| app.config.site.clone())
     };
     let play = move |stage: Stage| {
-        let world = stage.world(scenario::default_clock(), &TimeZones::new())?;
+        let mut world = stage.world(scenario::default_clock(), &TimeZones::new())?;
+        stand_ins::declare(&mut world, &flow, &site)?;
         let Recording { text, status, points } = recorder::record(world, &flow, &site, &request.deviations)?;
         let points = points.into_iter().map(|Point { reference, name, deviations }| ScenarioPoint { reference, name, deviations });
         Ok(RecordedScenario { text, status: status.into(), points: points.collect() })
     };
     simulate(&app, drafts, play).await
+}
+
+fn first_flow(drafts: &[Resource]) -> Option<FlowKey> {
+    drafts.iter().find_map(|draft| if let Resource::Flow(flow) = draft { FlowKey::of(&flow.document) } else { None })
 }
 
 fn invalid(diagnostics: Vec<Diagnostic>) -> ApiError {
@@ -149,13 +158,17 @@ fn with_faults(workload: &Workload, world: &World) -> FaultReport {
     FaultReport { runs: report.runs, planned: total, failures, unreached }
 }
 
-/// Adds the deployed flows that the drafts run, directly or through others.
+/// Adds the deployed flows that the drafts run, directly or through others. An invitation starts the flow for visits.
 fn add_sub_flows(state: &State, resources: &mut Vec<Resource>) {
     let mut unread: Vec<FlowDocument> =
         resources.iter().filter_map(|resource| if let Resource::Flow(flow) = resource { Some(flow.clone()) } else { None }).collect();
     let mut known: BTreeSet<String> = unread.iter().filter_map(|flow| FlowKey::of(&flow.document)).map(|key| key.full_name()).collect();
     while let Some(flow) = unread.pop() {
-        for name in spalla_library::sub_flows(&flow.document).into_iter().filter(|name| known.insert(name.clone())) {
+        let mut names = spalla_library::sub_flows(&flow.document);
+        if flow.document.to_json().contains("visit.invite") {
+            names.extend(state.flows_with_form("visit").iter().map(FlowKey::full_name));
+        }
+        for name in names.into_iter().filter(|name| known.insert(name.clone())) {
             for (_, version) in state.versions_of_flow(&name).filter(|(_, version)| version.enabled) {
                 let sub_flow = FlowDocument::new(version.document.clone());
                 unread.push(sub_flow.clone());
