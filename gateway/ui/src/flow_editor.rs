@@ -122,6 +122,7 @@ async fn page(client: &Client, draft: &Draft, more: Value) -> Result<Response, P
         "text": draft.text, "reason": draft.reason, "opened": opened, "name": draft.opened(), "versions": versions, "heading": title,
         "picture": opened.map(|_| format!("/api/v1/flows/{}/diagram", parts.join("/"))), "is_copy": false, "is_rewritten": false,
         "is_started_by_event": !parsed["schedule"]["on"].is_null(),
+        "register": parsed["document"]["metadata"]["spalla/register"], "has_input": !parsed["input"].is_null(),
     });
     for (name, value) in more.as_object().into_iter().flatten() {
         values[name] = value.clone();

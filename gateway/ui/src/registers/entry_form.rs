@@ -12,6 +12,7 @@ use axum::routing::get;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use spalla_api::ErrorCode;
+use spalla_api::flows::requests::ListRequestForms;
 use spalla_api::registers::entries::{AddEntry, EntryQuery, ListEntries, NewEntry};
 use spalla_api::registers::list::RegisterRow;
 use spalla_shared::field::Field;
@@ -46,6 +47,33 @@ pub async fn controls(client: &Client, fields: &[Field], typed: &Typed, site: Op
         control.control = Widget::Select;
     }
     controls
+}
+
+/// The controls for a new entry. A pool or an area is a text in the register, and a choice in the input of its flow.
+async fn new_controls(client: &Client, register: &RegisterRow, typed: &Typed) -> Result<Vec<Control>, ApiRefusal> {
+    let requests = client.call_if_served(ListRequestForms {}).await?.map(|page| page.data).unwrap_or_default();
+    let request = requests.into_iter().find(|request| register.flow.as_deref() == Some(request.flow.as_str()));
+    let input = request.and_then(|request| request.input).unwrap_or_default();
+    let mut fields = asked(register);
+    for field in &mut fields {
+        field.required |= input["required"].as_array().is_some_and(|names| names.contains(&json!(&*field.name)));
+    }
+    let only_site = if let [site] = &register.adds_at[..] { Some(site) } else { None };
+    let mut controls = controls(client, &fields, typed, only_site).await;
+    for control in &mut controls {
+        let Some(offered) = input["properties"][control.key.as_str()]["oneOf"].as_array() else { continue };
+        let choice = |one: &Value| {
+            let value = one["const"].as_str()?.to_owned();
+            let label = one["title"].as_str().map(str::to_owned);
+            Some(Choice { name: control.name.clone(), is_chosen: value == control.text, value, label, detail: None })
+        };
+        let choices: Vec<Choice> = offered.iter().filter_map(choice).collect();
+        if !choices.is_empty() {
+            control.choices = choices;
+            control.control = Widget::Select;
+        }
+    }
+    Ok(controls)
 }
 
 /// The texts for the API, by field.
@@ -88,10 +116,9 @@ async fn page(client: &Client, register: &RegisterRow, typed: &Typed, refusal: O
         why.insert(register.key.clone(), text(&client.language, "entry-key-taken", &[]));
         problem = None;
     }
-    let only_site = if let [site] = &register.adds_at[..] { Some(site) } else { None };
     // The key stays after a refusal whose outcome is unknown, so that sending the form again adds no second entry.
     let values = json!({
-        "register": register, "controls": controls(client, &asked(register), typed, only_site).await, "why": why,
+        "register": register, "controls": new_controls(client, register, typed).await?, "why": why,
         "site": typed.get("site").and_then(|site| given(site)), "key": typed.get("key"),
         "problem": problem,
     });

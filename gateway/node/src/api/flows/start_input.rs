@@ -108,12 +108,18 @@ impl<'a> StartInput<'a> {
             .map_err(|_| refusal(field, "person", "matches no one, or several people; use the full name or the id"))
     }
 
+    /// Whether the form of this person leaves out the field, because it is generated, optional, or can only name themselves.
+    pub fn fills(&self, field: &str) -> bool {
+        match self.kinds.get(field) {
+            Some(InputKind::Number | InputKind::Credential) => true,
+            Some(InputKind::Requester) => !self.acts_for_others,
+            _ => false,
+        }
+    }
+
     /// Turns the schema of the input into that of this person's form. `sites`: the buildings in which they can start the flow.
     pub fn adapt(&self, schema: &mut Value, sites: &[SiteId]) {
-        let is_filled = |kind: InputKind| {
-            matches!(kind, InputKind::Number | InputKind::Credential) || kind == InputKind::Requester && !self.acts_for_others
-        };
-        let is_asked = |field: &str| !self.kinds.get(field).is_some_and(|kind| is_filled(*kind));
+        let is_asked = |field: &str| !self.fills(field);
         if let Some(required) = schema.get_mut("required").and_then(Value::as_array_mut) {
             required.retain(|field| field.as_str().is_none_or(is_asked));
         }

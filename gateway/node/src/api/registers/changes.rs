@@ -60,7 +60,7 @@ impl<'a> Target<'a> {
         {
             start.complete(&mut typed, key)?;
         }
-        let mut fields = self.seen.register.form_fields();
+        let mut fields = self.seen.form_fields(&self.app.group.state().read(), self.principal);
         // What the gateway has filled in need not be part of the form, and the key always needs a value.
         let is_missing = |field: &&Field| fields.iter().all(|known| known.name != field.name) && self.is_filled_in(&field.name);
         fields.extend(self.seen.register.fields.iter().filter(is_missing).cloned().collect::<Vec<_>>());

@@ -55,13 +55,14 @@ fn row(app: &App, principal: &Principal, seen: &Seen) -> Result<RegisterRow, Api
     let open = selection::open(app, &selection::filter(app, seen, None, (None, None), None)?);
     let register = &seen.register;
     let now = selection::now(app);
+    let form = seen.form_fields(&app.group.state().read(), principal);
     Ok(RegisterRow {
         name: register.name.to_string(),
         title: register.label().to_owned(),
         owner: register.owner.as_deref().unwrap_or("operator").to_owned(),
         key: register.key.to_string(),
         fields: register.fields.clone(),
-        form: register.form_fields().iter().map(|field| field.name.to_string()).collect(),
+        form: form.iter().map(|field| field.name.to_string()).collect(),
         flow: seen.plan.as_ref().map(|plan| plan.key.full_name()),
         stages: stages(seen),
         target_ms: register.target_ms(),

@@ -2,10 +2,12 @@
 //! register.
 
 use crate::api::App;
+use crate::api::flows::start_input::StartInput;
 use crate::auth::Principal;
 use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::State;
 use spalla_engine::core::permission::Place;
+use spalla_shared::field::Field;
 use spalla_shared::flow::plan::{Plan, Schedule};
 use spalla_shared::id::{RoleName, SiteId};
 use spalla_shared::resource::Register;
@@ -62,6 +64,20 @@ impl Seen {
     pub fn may_export(&self, mesh: &State, principal: &Principal) -> bool {
         let may_export = |site: &SiteId| principal.decide(mesh, Verb::Export, &Place::Site(site.clone())).is_ok();
         self.sites.iter().all(|site| may_export(site) || has(mesh, principal, &self.register, Right::Edit, site))
+    }
+
+    /// What a person is asked for a new entry: the form of the register, and what else the input of its flow requires of them.
+    pub fn form_fields(&self, mesh: &State, principal: &Principal) -> Vec<Field> {
+        let mut fields = self.register.form_fields();
+        let Some(plan) = &self.plan else { return fields };
+        let Some(start) = StartInput::of(mesh, principal, &plan.key.full_name()) else { return fields };
+        let required = plan.input.schema.as_deref().and_then(|schema| schema.get("required")?.as_array()).unwrap_or_default();
+        for field in required.iter().filter_map(|name| self.register.field(name.as_str()?)) {
+            if !start.fills(&field.name) && fields.iter().all(|asked| asked.name != field.name) {
+                fields.push(Field { required: true, ..field.clone() });
+            }
+        }
+        fields
     }
 
     /// Where the caller can add an entry: as an editor, or because they may start its flow. A flow that an event starts takes the
