@@ -14,7 +14,7 @@ pub use check::{BrokerAddress, GATEWAYS_MAX, Problem};
 pub use devices::{Bound, DeviceLimits, Devices, DevicesTls, TlsFiles};
 pub use load::LoadError;
 
-use crate::backup::parse_public_key;
+use crate::backup::{PublicKey, parse_public_keys};
 use serde::{Deserialize, Serialize};
 use spalla_consensus::Tuning;
 use spalla_history::Retention;
@@ -122,8 +122,8 @@ pub struct Backup {
 
 impl Backup {
     /// Fails if one of the keys is invalid.
-    pub fn public_keys(&self) -> Result<Vec<age::x25519::Recipient>, String> {
-        self.encrypt_to.iter().map(|key| parse_public_key(key)).collect()
+    pub fn public_keys(&self) -> Result<Vec<PublicKey>, String> {
+        parse_public_keys(&self.encrypt_to)
     }
 }
 

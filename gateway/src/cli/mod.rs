@@ -113,7 +113,7 @@ enum Command {
     Token(token::TokenCommand),
     /// Show the status of the gateway.
     Status,
-    /// Apply declared resources: flows, profiles, devices, monitors, pools, areas, people, access rules, policies, service clients, webhooks and connections.
+    /// Apply declared resources: flows, registers, devices, people, access rules, kinds of visit and all others.
     Apply(apply::ApplyArgs),
     /// Delete a declared resource that nothing uses any more, e.g. `spalla delete device hq/door-1`.
     Delete(delete::DeleteArgs),

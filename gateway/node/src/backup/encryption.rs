@@ -1,7 +1,6 @@
 //! Encryption of backups to public keys, in the format of the tool [age](https://age-encryption.org). A gateway needs no private key.
 
 use super::BackupError;
-use age::x25519::Recipient;
 use age::{DecryptError, Decryptor, IdentityFile};
 use std::fs::File;
 use std::io::{self, BufReader, Read, Write};
@@ -10,9 +9,27 @@ use std::path::Path;
 /// First bytes of an encrypted file.
 const MAGIC: &[u8] = b"age-encryption.org/";
 
-/// Parses a public key, `age1...`.
-pub fn parse_public_key(text: &str) -> Result<Recipient, String> {
-    text.trim().parse().map_err(|reason: &str| format!("`{text}` is not a public key of age: {reason}"))
+/// How the keys of `age-keygen -pq` start, which a quantum computer cannot break.
+const POST_QUANTUM: &str = "age1pq1";
+
+pub type PublicKey = Box<dyn age::Recipient + Send + Sync>;
+
+/// Parses public keys, `age1...`. All must be of one kind: a backup is only as safe as the weakest key that opens it.
+pub fn parse_public_keys(texts: &[String]) -> Result<Vec<PublicKey>, String> {
+    let post_quantum = texts.iter().filter(|text| text.trim().starts_with(POST_QUANTUM)).count();
+    if post_quantum > 0 && post_quantum < texts.len() {
+        return Err(format!("only some keys are post-quantum (`{POST_QUANTUM}...`), and age does not mix the two kinds"));
+    }
+    let parse = |text: &String| parse_public_key(text.trim()).map_err(|reason| format!("`{text}` is not a public key of age: {reason}"));
+    texts.iter().map(parse).collect()
+}
+
+#[expect(deprecated, reason = "the keys that operators have keep working")]
+fn parse_public_key(text: &str) -> Result<PublicKey, &'static str> {
+    if text.starts_with(POST_QUANTUM) {
+        return Ok(Box::new(text.parse::<age::pq::Recipient>()?));
+    }
+    Ok(Box::new(text.parse::<age::x25519::Recipient>()?))
 }
 
 pub fn is_encrypted(path: &Path) -> bool {
@@ -21,8 +38,8 @@ pub fn is_encrypted(path: &Path) -> bool {
 }
 
 /// Everything that `write` writes reaches `out` encrypted. Returns `out`.
-pub fn encrypt<W: Write>(out: W, keys: &[Recipient], write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<W> {
-    let keys = keys.iter().map(|key| key as &dyn age::Recipient);
+pub fn encrypt<W: Write>(out: W, keys: &[PublicKey], write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<W> {
+    let keys = keys.iter().map(|key| &**key as &dyn age::Recipient);
     let mut encrypted = age::Encryptor::with_recipients(keys).map_err(io::Error::other)?.wrap_output(out)?;
     write(&mut encrypted)?;
     encrypted.finish()

@@ -3,8 +3,8 @@
 //!
 //! `SPALLABK` | length of manifest, u32 BE | manifest, JSON | parts, one after the other | SHA-256 of everything before
 
-use super::{BackupError, encryption};
-use age::x25519::Recipient;
+use super::BackupError;
+use super::encryption::{self, PublicKey};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use spalla_shared::erasure::Erasure;
@@ -85,7 +85,7 @@ pub struct BackupFile {
 
 impl BackupFile {
     /// Writes a new file, readable by its owner only, from the files in `parts`. Encrypts it if there are `keys`.
-    pub fn write(path: &Path, manifest: &Manifest, parts: &[&Path], keys: &[Recipient]) -> Result<(), BackupError> {
+    pub fn write(path: &Path, manifest: &Manifest, parts: &[&Path], keys: &[PublicKey]) -> Result<(), BackupError> {
         let write = || -> io::Result<()> {
             let mut out = BufWriter::new(create_private(path)?);
             if keys.is_empty() {
@@ -269,7 +269,7 @@ impl Write for Hashed<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use age::secrecy::ExposeSecret;
+    use age::secrecy::{ExposeSecret, SecretString};
 
     fn manifest(parts: &[(&str, u64)]) -> Manifest {
         Manifest {
@@ -313,19 +313,40 @@ mod tests {
             assert!(matches!(BackupFile::open(&file, None), Err(BackupError::Damaged { .. })), "the first {len} bytes");
         }
     }
+
+    /// The public and the private key.
+    #[expect(deprecated, reason = "the keys that operators have keep working")]
+    fn classic_pair() -> (String, SecretString) {
+        let key = age::x25519::Identity::generate();
+        (key.to_public().to_string(), key.to_string())
+    }
+
+    fn post_quantum_pair() -> (String, SecretString) {
+        let key = age::pq::Identity::generate();
+        (key.to_public().to_string(), key.to_string())
+    }
+
     #[test]
     fn encrypted_backup_opens_only_with_one_of_its_private_keys() {
+        encrypt_and_open(classic_pair);
+        encrypt_and_open(post_quantum_pair);
+        let mixed = encryption::parse_public_keys(&[classic_pair().0, post_quantum_pair().0]);
+        assert!(mixed.is_err_and(|reason| reason.contains("does not mix")));
+    }
+
+    fn encrypt_and_open(pair: fn() -> (String, SecretString)) {
         let folder = tempfile::tempdir().expect("folder");
         let (part, file) = (folder.path().join("a"), folder.path().join("backup"));
         std::fs::write(&part, b"history").expect("written");
         let key_files = ["first", "second", "other"].map(|name| {
-            let (key, path) = (age::x25519::Identity::generate(), folder.path().join(name));
-            std::fs::write(&path, format!("# created: today\n{}\n", key.to_string().expose_secret())).expect("written");
-            (key.to_public(), path)
+            let ((public, private), path) = (pair(), folder.path().join(name));
+            std::fs::write(&path, format!("# created: today\n{}\n", private.expose_secret())).expect("written");
+            (public, path)
         });
         let [(first, first_file), (second, second_file), (_, other_file)] = key_files;
         let manifest = manifest(&[("history.db", 7)]);
-        BackupFile::write(&file, &manifest, &[&part], &[first, second]).expect("writes");
+        let keys = encryption::parse_public_keys(&[first, second]).expect("keys");
+        BackupFile::write(&file, &manifest, &[&part], &keys).expect("writes");
         let bytes = std::fs::read(&file).expect("reads");
         assert!(!bytes.windows(7).any(|window| window == b"history" || window == b"example"), "nothing is readable");
 

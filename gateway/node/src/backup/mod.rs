@@ -21,7 +21,7 @@ mod set;
 mod unfinished;
 
 pub use create::{create, remove_leftovers};
-pub use encryption::{is_encrypted, parse_public_key};
+pub use encryption::{PublicKey, is_encrypted, parse_public_keys};
 pub use erasures::KnownErasures;
 pub use file::{BackupFile, GroupEntry, Manifest};
 pub use identity::KeptIdentity;
