@@ -135,7 +135,7 @@ impl Connector {
         }
     }
 
-    pub(super) fn authentications(&self) -> impl Iterator<Item = &Authentication> {
+    pub fn authentications(&self) -> impl Iterator<Item = &Authentication> {
         self.authentication.iter().chain(self.logins.iter().filter_map(|login| login.authentication.as_ref()))
     }
 }

@@ -9,13 +9,15 @@ use spalla_engine::flow_test::building::Building;
 use spalla_engine::flow_test::{World, setup};
 use spalla_shared::connector::Connector;
 use spalla_shared::flow::input_kinds::{self, InputKind};
-use spalla_shared::flow::plan::{FlowKey, Plan};
+use spalla_shared::flow::plan::{FlowKey, Plan, Schedule};
 use spalla_shared::flow::settings::{Reference, SettingKind};
 use spalla_shared::id::{Actor, DeviceId, SiteId};
 use spalla_shared::{recipient, resource};
 use std::collections::BTreeSet;
 
 const NAME: &str = "stand-in";
+/// A handover or a second signature needs two.
+const PEOPLE_PER_ROLE: usize = 2;
 const DOOR_PROFILE: &str = "parking-barrier";
 
 /// Declares those that the settings without a value, the input and the work items of `flow` need at `site`.
@@ -38,10 +40,12 @@ pub fn declare(world: &mut World, flow: &FlowKey, site: &SiteId) -> Result<(), S
         }
     }
     declare_connections(world, &plan, site);
-    let roles = unassigned_roles(&world.state, &plan);
-    if !roles.is_empty() {
-        // It is refused for a role that does not exist. The scenario then shows the work item that no one receives.
-        let _ = deploy(world, &json!({ "kind": "person", "id": NAME, "name": "Stand-in", "roles": roles }));
+    for number in 1..=PEOPLE_PER_ROLE {
+        let roles = understaffed_roles(&world.state, &plan);
+        if !roles.is_empty() {
+            // It is refused for a role that does not exist. The scenario then shows the work item that no one receives.
+            let _ = deploy(world, &json!({ "kind": "person", "id": format!("{NAME}-{number}"), "name": "Stand-in", "roles": roles }));
+        }
     }
     Ok(())
 }
@@ -49,6 +53,10 @@ pub fn declare(world: &mut World, flow: &FlowKey, site: &SiteId) -> Result<(), S
 /// The kinds of things of which the recorder has to choose one.
 fn needed(state: &State, flow: &FlowKey, site: &SiteId) -> Vec<Reference> {
     let mut needed = Vec::new();
+    // The event that starts the flow needs a source.
+    if state.plan(flow).is_some_and(|plan| matches!(plan.schedule, Some(Schedule::On(_)))) {
+        needed.push(Reference::Device);
+    }
     for setting in state.missing_settings(flow, Some(site)) {
         if let SettingKind::Reference(reference) = setting.kind {
             needed.push(reference);
@@ -90,10 +98,14 @@ fn declare_connections(world: &mut World, plan: &Plan, site: &SiteId) {
         for connector in spalla_library::connectors().filter(|connector| fits(connector)) {
             let example = |name: &str| json!(if name.contains("url") { "https://example.com" } else { "example" });
             let parameters: Map<String, Value> = connector.parameters.keys().map(|name| (name.to_string(), example(name))).collect();
-            let name = format!("{NAME}-{}", index + 1);
-            if deploy(world, &json!({ "kind": "connection", "name": name, "connector": &*connector.name, "parameters": parameters }))
-                .is_ok()
-            {
+            // No call leaves a scenario, so the secret is never read.
+            let secrets: Map<String, Value> =
+                connector.authentications().take(1).map(|one| (one.slot().to_string(), json!(NAME))).collect();
+            let connection = json!({
+                "kind": "connection", "name": format!("{NAME}-{}", index + 1), "connector": &*connector.name, "parameters": parameters,
+                "secrets": secrets,
+            });
+            if deploy(world, &connection).is_ok() {
                 break;
             }
         }
@@ -101,12 +113,13 @@ fn declare_connections(world: &mut World, plan: &Plan, site: &SiteId) {
 }
 
 /// Those that tasks and the defaults of settings name.
-fn unassigned_roles(state: &State, plan: &Plan) -> BTreeSet<String> {
+fn understaffed_roles(state: &State, plan: &Plan) -> BTreeSet<String> {
     let of_tasks = plan.tasks.iter().filter_map(|task| recipient::role_of(task.function_call()?.1.literal_field("to")?.as_str()?));
     let settings = plan.settings.settings.iter().filter(|setting| setting.kind == SettingKind::Reference(Reference::Role));
     let named = of_tasks.chain(settings.filter_map(|setting| setting.default.as_str()));
-    let is_assigned = |role: &str| state.all_people().any(|person| person.is_active() && person.roles.iter().any(|own| &**own == role));
-    named.filter(|role| !is_assigned(role)).map(str::to_owned).collect()
+    let count =
+        |role: &str| state.all_people().filter(|person| person.is_active() && person.roles.iter().any(|own| &**own == role)).count();
+    named.filter(|role| count(role) < PEOPLE_PER_ROLE).map(str::to_owned).collect()
 }
 
 fn deploy(world: &mut World, declaration: &Value) -> Result<(), String> {
