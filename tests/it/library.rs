@@ -189,10 +189,10 @@ async fn a_ready_flow_is_switched_on_for_one_building_and_a_newer_version_keeps_
     let olga = node.api.log_in("olga").await;
     page(&olga, "/flows/settings/spalla/connection-lost?site=annex", "en", Some("enabled=on")).await;
     assert_eq!(run(node, "library show spalla/connection-lost")["sites"], json!(["annex"]));
-    let (second, ticked) = ("/flows/settings/spalla/connection-lost?site=soho", "name=\"enabled\" checked");
-    assert!(page(&olga, second, "en", None).await.contains(ticked), "as for the first building");
+    let (second, offer) = ("/flows/settings/spalla/connection-lost?site=soho", "Save, and switch it on at");
+    assert!(page(&olga, second, "en", None).await.contains(offer), "as for the first building");
     let saved = page(&olga, second, "en", Some("")).await;
-    assert!(saved.contains("This flow is off at") && !saved.contains(ticked), "{saved}");
+    assert!(saved.contains("This flow is off at") && saved.contains(offer), "{saved}");
 
     assert!(run(node, "library deploy spalla/parking")["findings"].to_string().contains("does not start until `entry_camera`"));
     run(node, "flow settings spalla/door-open --site annex --off");

@@ -39,7 +39,7 @@ do:
       call: human.task
       with:
         to: ${ "role:" + $settings.reception }
-        title: ${ "Give \($entry.unit) of \($entry.asset) to \($entry.person). Compare the photo on the badge." }
+        title: ${ "Give \($entry.unit) to \($entry.person). Compare the photo on the badge." }
         ask: [ samePerson ]
   - wrongPerson:
       if: $entry.samePerson == false
@@ -49,7 +49,7 @@ do:
             call: human.task
             with:
               to: ${ "duty:" + $settings.guards }
-              title: ${ "Somebody asked for \($entry.asset) in the name of \($entry.person). Go to the reception." }
+              title: ${ "Somebody asked for \($entry.unit) in the name of \($entry.person). Go to the reception." }
               due: PT10M
         - refused: { call: entry.save-values, with: { values: { outcome: wrong person } }, then: end }
   - loan:
@@ -61,7 +61,7 @@ do:
               call: human.task
               with:
                 to: ${ "role:" + $settings.reception }
-                title: ${ "Take back \($entry.unit) of \($entry.asset) from \($entry.person)" }
+                title: ${ "Take back \($entry.unit) from \($entry.person)" }
                 ask: [ condition ]
           - overdue:
               do:
@@ -73,7 +73,7 @@ do:
                           with:
                             to: ${ "user:" + $entry.person }
                             template: loan-due
-                            data: { text: '${ "Please return \($entry.unit) of \($entry.asset) to the reception now." }' }
+                            data: { text: '${ "Please return \($entry.unit) to the reception now." }' }
                     catch:
                       do:
                         - notSent: { call: audit.note, with: { subject: '${ $workflow.id }', text: the reminder could not be sent } }
@@ -82,7 +82,7 @@ do:
                     call: human.task
                     with:
                       to: ${ "duty:" + $settings.guards }
-                      title: ${ "\($entry.unit) of \($entry.asset) is overdue. Ask \($entry.person) for it." }
+                      title: ${ "\($entry.unit) is overdue. Ask \($entry.person) for it." }
                       ask: [ condition ]
   - returned: { if: $entry.condition == "complete", call: entry.save-values, with: { values: { outcome: returned } }, then: end }
   # The piece stays reserved, so that it is not lent in the meantime.
@@ -91,7 +91,7 @@ do:
       call: human.task
       with:
         to: ${ "role:" + $settings.facility_staff }
-        title: ${ "\($entry.unit) of \($entry.asset) is \($entry.condition). Replace it. If a key is lost, change the lock." }
+        title: ${ "\($entry.unit), lent to \($entry.person), is \($entry.condition). Replace it. If a key is lost, change the lock." }
   - replaced: { call: entry.save-values, with: { values: { outcome: '${ "replaced, because it was " + $entry.condition }' } } }
 output:
   as: '$entry | { person, outcome }'

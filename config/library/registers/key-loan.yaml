@@ -2,7 +2,7 @@ kind: register
 name: key-loan
 title: Lent keys and assets
 owner: reception
-key: asset
+key: person
 form: [ asset, until ]
 fields:
   - { name: asset, title: What is needed, required: true }

@@ -59,7 +59,7 @@ when:
   - wait: PT5H
   - expect: { called: [ { function: notify.send, with: { template: loan-due } } ], entry: { stage: Lent, late: true } }
   - person: { who: gus@example.com, complete: { condition: lost } }
-  - expect: { leases: { key-server-room: [ S1 ] }, workItems: [ { to: 'role:facility', text: 'S1 of key-server-room is lost. Replace it. If a key is lost, change the lock.' } ] }
+  - expect: { leases: { key-server-room: [ S1 ] }, workItems: [ { to: 'role:facility', text: 'S1, lent to anna@example.com, is lost. Replace it. If a key is lost, change the lock.' } ] }
   - person: { who: fay@example.com, complete: {} }
 expect:
   status: completed

@@ -9,10 +9,7 @@ export async function switchOn(company, flow, values = {}, site) {
   await page.follow("Flows", page.locator("nav"));
   await page.follow("Ready flows");
   await page.locator(`a[href='/flows/settings/spalla/${flow}'], a[href^='/flows/settings/spalla/${flow}?']`).first().click();
-  if (site) {
-    await page.goto(await page.locator(`.tabs a[href$='site=${site}']`).evaluate((tab) => tab.href));
-    await page.getByLabel("Use this flow at").check();
-  }
+  if (site) await page.goto(await page.locator(`.tabs a[href$='site=${site}']`).evaluate((tab) => tab.href));
   for (const [name, value] of Object.entries(values)) await (await openSetting(page, name)).fill(value);
   await page.locator("main button.primary").first().click();
   await page.locator(".banner.good").first().waitFor();

@@ -56,7 +56,6 @@ export async function useFlow(page, flow, site, values) {
   // A company with one building has no tabs.
   const tab = await page.locator(`.tabs a[href$='site=${site}']`).evaluateAll(([link]) => link?.href);
   if (tab) await page.goto(tab);
-  await enter(page, { enabled: true });
   for (const [name, value] of Object.entries(values)) {
     await openSetting(page, name);
     await enter(page, { [`value.${name}`]: value });
