@@ -7,7 +7,7 @@ import { after, afterEach, before, test } from "node:test";
 import { Builder } from "./company/builder.mjs";
 import { Company, PHONE } from "./company/company.mjs";
 import { addConnection, zammad } from "./company/erp.mjs";
-import { check, openSetting, openWork, send } from "./company/processes.mjs";
+import { check, enter, openSetting, openWork, send } from "./company/processes.mjs";
 import { until } from "./demo.mjs";
 
 const ROOT = new URL("../../", import.meta.url).pathname;
@@ -35,6 +35,7 @@ afterEach(async () => {
 
 async function start(flow) {
   await ada.open(`/flows/start?flow=${encodeURIComponent(flow)}`);
+  assert.ok(await ada.locator("#input").isHidden(), "a flow without input asks for none");
   await Promise.all([ada.waitForEvent("load"), ada.locator("main button.primary").click()]);
 }
 
@@ -92,14 +93,110 @@ do:
   assert.deepEqual(helpdesk.tickets.map((ticket) => ticket.title.replace(/ \[.*/, "")), [title]);
 });
 
-test("a decision ends the flow, and a step that takes too long leads to the steps for its failure", async () => {
+const STEPS_AND_REFUSE = "Do the steps below its card, and end as refused";
+
+// Tries the flow with these choices under "What if", made one right after the other.
+async function whatIf(choices, end) {
+  await ada.press("Try it");
+  for (const [step, label] of Object.entries(choices)) await ada.locator(".points").getByLabel(step).selectOption({ label });
+  await ada.locator("flow-scenarios").evaluate((scenarios) => scenarios.queue);
+  assert.match(await ada.innerText("flow-scenarios .results"), end);
+  for (const [step, label] of Object.entries(choices)) assert.equal(await ada.locator(".points").getByLabel(step).locator(":checked").innerText(), label);
+  return ada.textContent("flow-scenarios .results pre");
+}
+
+test("what happens on a no is part of the card that asks, wherever steps are added and whatever fails", async () => {
+  await builder.open();
+  await builder.add("Ask somebody", { "What to do": "Open the crate", Who: "Guard", Checks: "No damage" });
+  await builder.card("Open the crate").getByText("Not OK → Stop, and give it to the owner").waitFor();
+  await builder.fill({ "On “Not OK”": STEPS_AND_REFUSE });
+  await builder.shows("Open the crate", "Still missing: Steps for “Not OK”");
+  await ada.press("Add here");
+  await ada.press("Call a system", ada.locator("dialog[open]"));
+  assert.doesNotMatch(await builder.form.getByLabel("Action").innerText(), /lockdown|fire|visit/i);
+  await builder.fill({ Action: "Creates a ticket", Title: ["Damage: ", { field: "Checks that are not OK" }] });
+  await builder.card("Open the crate").click();
+  await builder.fill({ "If it fails": "Do the steps below its card, then treat it as “Not OK”", "If it takes longer than": "5" });
+  await builder.add("Ask somebody", { Action: "Ask for a decision", Question: "May it hang?", Who: "Guard" });
+  await builder.add("Ask somebody", { "What to do": "Hang the object", Who: "Guard" });
+  await builder.add("Ask somebody", { "What to do": "Fetch the ladder", Who: "Guard" }, "Hang the object");
+  await builder.card("May it hang?").getByText("Reject → End as refused").waitFor();
+  await builder.card("May it hang?").click();
+  await assertAccessible(ada, "no");
+  assert.ok((await builder.text()).includes(`
+  - mayItHang:
+      do:
+        - mayItHangCall:
+            call: human.approval
+            with:
+              question: May it hang?
+              to: 'role:guard'
+        - mayItHangDeclined:
+            if: .choice != "approve"
+            set: { outcome: refused }
+            then: end
+`), await builder.text());
+
+  assert.match(await whatIf({}, /runs to its end/), /hangObject completed/);
+  assert.doesNotMatch(await whatIf({ "May it hang?": "the answer is “Reject”" }, /ends as refused/), /fetchLadder/);
+  await builder.fill({ "Possible answers, the agreeing one first": "Yes\nNo" });
+  await builder.card("May it hang?").getByText("No → End as refused").waitFor();
+  assert.match(await builder.text(), /if: .choice != "Yes"/);
+  await ada.press("Undo");
+  await whatIf({ "May it hang?": "goes well", "Hang the object": "gets no answer" }, /still waiting/);
+  assert.match(await whatIf({ "Open the crate": "has a check that is not OK" }, /ends as refused/), /Damage: No damage/);
+  assert.doesNotMatch(await whatIf({ "Creates a ticket": "fails" }, /stops at an error/), /mayItHang/);
+  await ada.press(/^Run$/);
+  await whatIf({}, /stops at an error/);
+});
+
+test("a flow that would pass over an answer or a result is neither checked, tried nor deployed", async () => {
+  const ask = "- ask: { call: human.approval, with: { to: 'role:guard', question: Hang it? } }\n";
+  const decide = `- decide: { switch: [ no: { when: '.choice == "reject"', then: end } ] }\n`;
+  const look = "- look: { call: human.task, with: { to: 'role:guard', title: Look } }\n";
+  const ticket = "- ticket: { call: helpdesk.create, with: { title: Broken } }\n";
+  const note = "- note: { call: audit.note, with: { subject: a, text: '${ .id }' } }\n";
+  const [ignored, lost] = ["The flow would ignore the answer", "does not come from the step directly before"];
+  const stopped = async (button) => {
+    await ada.press(button);
+    await ada.getByText("A step has a mistake").waitFor();
+    assert.ok(await ada.locator(".step-card:has([aria-current]) > .error").first().isVisible());
+  };
+  await builder.open();
+  for (const [steps, expected] of [
+    [[ask, decide, look], []],
+    [[ask, "- pause: { wait: PT1M }\n", decide], []],
+    [[ticket, note], []],
+    [[ask, look], [ignored]],
+    [[ask, look, decide], [ignored, lost]],
+    [[ask, ask.replace("ask", "again"), decide], [ignored]],
+    [[ask, "- tell: { emit: { event: { with: { type: asked } } } }\n", decide], [ignored, lost]],
+    [[decide, look], [lost]],
+    [[ticket, look, note], [lost]],
+    [[look, note], [lost]],
+    [[ticket, look, `- group: { do: [ ${note.slice(2, -1)} ] }\n`], [lost]],
+  ]) {
+    await builder.write(`${HEAD}do:\n${steps.join("")}`);
+    for (const fold of await ada.locator(".step-buttons > [aria-expanded=false]").all()) await fold.click();
+    const problems = await ada.locator(".step-card > .error").allInnerTexts();
+    assert.deepEqual(problems.map((text) => [ignored, lost].find((known) => text.includes(known))), expected, steps.join(""));
+  }
+  for (const button of [/^Check$/, "Try it", "Deploy"]) {
+    await builder.write(`${HEAD}do:\n${ask}${look}${decide}# ${button}\n`);
+    await stopped(button);
+  }
+  await ada.press(/^Code$/);
+  await stopped("Deploy");
+});
+
+test("a case ends the flow as refused, and a step that takes too long leads to the steps for its failure", async () => {
   await builder.open();
   await ada.getByLabel("Title").fill("Late answer");
-  await builder.add("Ask somebody", { Action: "Ask for a decision", Question: "Go ahead?", Who: "Guard" });
-  await builder.add("Decide", { If: "Answer", "Compared with": "Reject" });
-  await builder.add("Send a message", {}, "Decide");
-  await builder.shows("Decide", "“Answer” does not come from the step directly before this one");
-  await ada.press("Remove the step");
+  await builder.add("Ask somebody", { Action: "Ask for a decision", Question: "Go ahead?", Who: "Guard", "On “Reject”": "Go on with the next step" });
+  await builder.add("Decide", { If: "Answer" });
+  await builder.shows("Decide", "Still missing: Then");
+  await builder.fill({ Then: "End as refused", "Compared with": "Reject" });
+  assert.equal(await builder.card("Decide").locator(".step-note").first().innerText(), "Answer is “Reject” → End as refused");
   const limit = { "If it takes longer than": "1", "Unit of “If it takes longer than”": "seconds", "If it fails": "Do the steps below its card, and go on" };
   await builder.add("Ask somebody", { "What to do": "Answer at once", Who: "Site engineer", ...limit });
   await ada.press("Add here");
@@ -107,11 +204,11 @@ test("a decision ends the flow, and a step that takes too long leads to the step
   await builder.fill({ Action: "Creates a ticket", Title: "No answer" });
   await builder.deploy();
   helpdesk.tickets.length = 0;
-  for (const [answer, tickets] of [["Reject", 0], ["Approve", 1]]) {
+  for (const [answer, end, tickets] of [["Reject", "Refused", 0], ["Approve", "Completed", 1]]) {
     await start("my-company/late-answer");
     await openWork(gus, "Go ahead?");
     await send(gus, answer);
-    await ada.shows("Completed");
+    await ada.shows(end);
     assert.equal(helpdesk.tickets.length, tickets);
   }
 });
@@ -122,9 +219,11 @@ test("a procedure that is pasted from a word processor becomes work items with c
   const pasted = [
     "Closing the warehouse", "", "1)\tWalk through the hall, and switch off", "the lights:", "1.1\tForklifts are charging", "\to\tGates are shut",
     "2)\u00a0\u00a0Read the cold store. It must be below", "4.5 degrees", "\uf0b7\tDoor closed", "  a) No ice", "10. Lock up",
+    "Note: NEVER open a crate alone.",
   ];
   await ada.getByLabel("Numbered or bulleted list").fill(pasted.join("\r\n"));
   await ada.getByLabel("Who does these steps").selectOption({ label: "Guard" });
+  assert.match(await ada.innerText(".paste-preview"), /^Title: Closing the warehouse\n.*Lock up\n+Shown in every step: Note: NEVER open a crate alone.$/s);
   await assertAccessible(ada, "paste");
   await ada.press("Add the steps");
   assert.deepEqual(await builder.titles(), ["Walk through the hall, and switch off the lights", "Read the cold store. It must be below 4.5 degrees", "Lock up"]);
@@ -133,6 +232,15 @@ test("a procedure that is pasted from a word processor becomes work items with c
   await start("my-company/closing-the-warehouse");
   await openWork(gus, "Walk through the hall");
   assert.deepEqual(await gus.locator("fieldset.checked-line > legend").allInnerTexts(), ["Forklifts are charging", "Gates are shut"]);
+  assert.equal(await gus.innerText(".facts.shown"), "Note\nNEVER open a crate alone.");
+
+  await builder.open();
+  await ada.getByLabel("Title").fill("Loans");
+  await ada.press("Paste a written procedure");
+  await ada.getByLabel("Numbered or bulleted list").fill("Incoming loan\n1. Sign the receipt.\nKeep the copy.\n\nIn the gallery\n2. Unpack");
+  await ada.press("Add the steps");
+  assert.deepEqual(await ada.locator(".step-list :is(h3, strong)").allInnerTexts(), ["Incoming loan", "Sign the receipt.", "In the gallery", "Unpack"]);
+  assert.equal((await builder.text()).match(/value: Keep the copy./g).length, 1);
 });
 
 test("a draft survives a closed browser, ends with its deployment, and never hides a newer version", async () => {
@@ -141,14 +249,20 @@ test("a draft survives a closed browser, ends with its deployment, and never hid
   await ada.getByLabel("Title").fill("Night round");
   await builder.add("Ask somebody", { "What to do": "Walk the fence", Who: "Guard" });
   const reopened = new Builder(await company.page("plant", { storageState: await ada.context().storageState() }));
-  await reopened.open();
-  assert.deepEqual(await reopened.titles(), ["Walk the fence"]);
+  for (const page of ["/flows/new", "/flows"]) {
+    await reopened.page.open(page);
+    await reopened.page.getByRole("link", { name: "Night round Not deployed" }).waitFor();
+  }
+  await assertAccessible(reopened.page, "drafts");
+  await reopened.page.follow("Night round");
+  await reopened.card("Walk the fence").waitFor();
   await reopened.page.press("Discard the draft");
   assert.deepEqual(await reopened.titles(), []);
 
   assert.equal(await drafts(), 1);
   await builder.deploy();
   assert.equal(await drafts(), 0);
+  assert.ok(await ada.locator("flow-drafts").isHidden());
   for (const [author, title] of [[builder, "Walk the yard"], [reopened, "Walk the roof"]]) {
     await author.open("?flow=my-company/night-round:1.0.0");
     await author.card("Walk the fence").click();
@@ -285,7 +399,7 @@ test("an emptied value keeps its step, and the actions that are passed on the wa
   await builder.fill({ "How long": "10" });
   await builder.card("Look").click();
   await builder.fill({ Action: "Ask for a decision" });
-  assert.match(await builder.text(), /call: human.approval.*x-mine: 1/);
+  assert.match(await builder.text(), /x-mine: 1, call: human.approval/);
   await builder.fill({ Action: "Give a task" });
   assert.equal(await builder.text(), `${HEAD}do:\n${steps}`);
 });
@@ -318,6 +432,17 @@ do:
 `);
   await builder.card("Monday to Friday at 06:30").waitFor();
   await builder.deploy();
+});
+
+test("a register and a connection that are added meanwhile are offered without a reload", async () => {
+  await builder.open();
+  await builder.add("Call a system", {});
+  await addConnection(company.operator, "zammad", "workshop", { url: helpdesk.url, customer: "stores@mill.example" });
+  await builder.form.locator("optgroup[label*=workshop i]").waitFor({ state: "attached" });
+  await company.operator.open("/settings/registers/new");
+  await enter(company.operator, { title: "Crates", "label.0": "Number", "is_key.0": true });
+  await send(company.operator, "Save");
+  await ada.getByLabel("Register").selectOption({ label: "Crates" });
 });
 
 test("a hand-written flow is shown in words", async () => {
@@ -361,6 +486,19 @@ test("the settings of a ready flow are at its steps, and a refused one is opened
   assert.match(await company.command("flow", "settings", "spalla/visitor", "--site", "plant"), /host_minutes\s+5/);
 });
 
+test("every ready flow can be tried in a building that has no devices, pools or areas yet", async () => {
+  await builder.open();
+  const unfinished = [];
+  for (const file of readdirSync(`${ROOT}config/library/flows`)) {
+    const text = readFileSync(`${ROOT}config/library/flows/${file}`, "utf8").replace("namespace: spalla", "namespace: mill");
+    const post = (address, fields) => ada.evaluate(async ([to, body]) => (await fetch(to, { method: "POST", body: new URLSearchParams(body) })).json(), [address, fields]);
+    const { data, error } = await post("/flows/scenario", { text });
+    const played = data && (await post("/flows/test", { text, scenarios: data.text }));
+    if (data?.status !== "completed" || !played.data?.[0].ok) unfinished.push(`${file}: ${error ?? played.error ?? `${data.text}${played.data[0].trace.slice(-3).join("\n")}`}`);
+  }
+  assert.deepEqual(unfinished, []);
+});
+
 // Runs in the page. Changes a text in the form of each card, and returns what else has changed.
 async function changeEachCard(flow) {
   const { parseDocument } = await import("/ui/vendor/yaml/index.js");
@@ -375,7 +513,11 @@ async function changeEachCard(flow) {
   const cards = [...document.querySelectorAll(".step-list > li > * > .step-open")].map((card) => card.id);
   const damage = [...document.querySelectorAll(".step-card > .step-problem")].map((problem) => `${problem.parentElement.firstChild.id}: ${problem.textContent}`);
   for (const id of cards) {
-    const at = JSON.parse(document.getElementById(id).dataset.at).join("/");
+    const path = JSON.parse(document.getElementById(id).dataset.at);
+    const at = path.join("/");
+    // A change below an anchor is meant to hold for its aliases too.
+    const around = path.map((_, depth) => original.getIn(path.slice(0, depth + 1), true));
+    if (around.some((node) => !node || node.anchor) || /\s[&*][a-z]/i.test(text.slice(...around.at(-1).range))) continue;
     document.getElementById(id).click();
     const box = document.querySelector(".step-form > [data-argument] > [role=textbox]");
     const control = box ?? document.querySelector("#step-stage-title");

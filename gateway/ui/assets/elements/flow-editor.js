@@ -46,7 +46,7 @@ export class FlowEditor extends HTMLElement {
     this.editor.on("cursorActivity", () => this.follow());
     this.addEventListener("step", (event) => this.goToTask(/** @type {CustomEvent<string>} */ (event).detail));
     this.form.addEventListener("submit", (event) => {
-      if (!this.builder.hidden && this.builder.openUnfinished()) event.preventDefault();
+      if (this.showUnfinished()) event.preventDefault();
     });
     // At the window, because another listener stops a form without a network.
     window.addEventListener("submit", (event) => (isSent = event.target === this.form && !event.defaultPrevented));
@@ -59,7 +59,7 @@ export class FlowEditor extends HTMLElement {
     for (const tab of this.querySelectorAll("[data-view]")) tab.addEventListener("click", () => this.showView(tab.getAttribute("data-view") ?? ""));
     this.querySelector("[data-try]")?.addEventListener("click", () => {
       const scenarios = /** @type {import("./flow-scenarios.js").FlowScenarios} */ (this.querySelector("flow-scenarios"));
-      if (this.builder.hidden || !this.builder.openUnfinished()) scenarios.tryAnew();
+      if (!this.showUnfinished()) scenarios.tryAnew();
     });
     for (const control of this.querySelectorAll(".flow-bar :is(.tabs, [data-try])")) control.removeAttribute("hidden");
     this.showEdited();
@@ -75,6 +75,12 @@ export class FlowEditor extends HTMLElement {
     // Neither follows the text, or can measure itself, while it is hidden.
     (view === "code" ? this.editor : this.builder).refresh();
     this.check();
+  }
+
+  /** Returns whether a step keeps the flow from being checked, tried or deployed. The code has the gateway's findings, and no others. */
+  showUnfinished() {
+    if (this.builder.hidden && this.builder.findMistake()) this.showView("steps");
+    return !this.builder.hidden && this.builder.openUnfinished();
   }
 
   isEdited() {

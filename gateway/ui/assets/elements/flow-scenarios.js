@@ -1,5 +1,7 @@
 // Records a scenario for the flow in the editor, with the faults that its author chooses, and plays it.
 
+import { FlowText } from "./builder/flow-text.js";
+import { knownWord } from "./builder/page.js";
 import { banner, element, request, yamlEditor } from "./yaml-editor.js";
 
 /** @typedef {{ line: number, expectation: string, expected: string, actual: string }} Mismatch */
@@ -77,19 +79,33 @@ export class FlowScenarios extends HTMLElement {
 
   async record() {
     if (this.isEdited() && !confirm(this.text("replace"))) return;
-    const chosen = Object.fromEntries([...this.points.querySelectorAll("select")].filter(({ value }) => value).map(({ name, value }) => [name, value]));
     const flow = flowText();
-    /** @type {{ text: string, status: string, points: Point[] } | undefined} */
-    const recording = await this.send("/flows/scenario", { deviations: JSON.stringify(chosen) });
+    /** @type {{ text: string, points: Point[] } | undefined} */
+    const recording = await this.send("/flows/scenario", { deviations: JSON.stringify(this.chosen()) });
     if (!recording) return;
     this.recorded = recording.text;
     this.recordedFlow = flow;
     this.editor.setValue(recording.text);
-    const focused = this.points.querySelector(":focus")?.id;
-    this.points.replaceChildren(...recording.points.flatMap((point) => this.point(point, chosen[point.reference])));
-    this.points.parentElement?.toggleAttribute("hidden", recording.points.length === 0);
+    this.showPoints(recording.points);
+    await this.play("");
+  }
+
+  /** What goes differently, by the reference of a task. */
+  chosen() {
+    return Object.fromEntries([...this.points.querySelectorAll("select")].filter(({ value }) => value).map(({ name, value }) => [name, value]));
+  }
+
+  /**
+   * The author may have made another choice during the recording, or have a list open, so the lists stay unless they differ.
+   * @param {Point[]} points
+   */
+  showPoints(points) {
+    const [chosen, focused] = [this.chosen(), this.points.querySelector(":focus")?.id];
+    const controls = points.flatMap((point) => this.point(point, chosen[point.reference]));
+    if (controls.map((control) => control.outerHTML).join("") === this.points.innerHTML) return;
+    this.points.replaceChildren(...controls);
+    this.points.parentElement?.toggleAttribute("hidden", points.length === 0);
     if (focused) document.getElementById(focused)?.focus();
-    await this.play("", recording.status);
   }
 
   /**
@@ -97,16 +113,17 @@ export class FlowScenarios extends HTMLElement {
    * @param {string} [chosen]
    */
   point({ reference, name, deviations }, chosen = "") {
-    const label = (/** @type {string} */ value) => (value.startsWith("choose:") ? this.text("choose", value.slice(7)) : this.text(value || "normal"));
+    const answer = (/** @type {string} */ choice) => this.text("choose", knownWord(`value-${choice}`) ?? choice);
+    const label = (/** @type {string} */ value) => (value.startsWith("choose:") ? answer(value.slice(7)) : this.text(value || "normal"));
     const options = ["", ...deviations].map((value) => element("option", { value, selected: value === chosen }, label(value)));
     return [element("label", { htmlFor: `at${reference}` }, this.stepTitle(reference) ?? name), element("select", { id: `at${reference}`, name: reference }, ...options)];
   }
 
-  /**
-   * @param {string} faults Not empty: also with every fault at every step, which takes some seconds.
-   * @param {string} [end] The status in a scenario that was just recorded. It passes anyway, so its end is what the author must judge.
-   */
-  async play(faults, end) {
+  /** @param {string} faults Not empty: also with every fault at every step, which takes some seconds. */
+  async play(faults) {
+    // A recorded scenario expects whatever end it had, so the author has to see that end, and not that it passes.
+    const expected = this.isEdited() ? undefined : new FlowText(this.recorded).value?.expect;
+    const end = expected?.output?.outcome ?? expected?.status;
     /** @type {Played[] | undefined} */
     const all = await this.send("/flows/test", { scenarios: this.editor.getValue(), faults });
     const shown = all?.flatMap(({ scenario, ok, failures, trace, faults }) => {

@@ -14,6 +14,8 @@ import { request } from "./yaml-editor.js";
 
 // With more, a list is shown as their number.
 const NAMED_VALUES_MAX = 3;
+// The kinds of `spalla/input`, with the page that adds one.
+const CHOSEN_AT_START = { pool: "/settings/parking/new", area: "/settings/areas/new" };
 
 class FlowSettings extends HTMLElement {
   /** By the name of their setting, in the order of the form. */
@@ -27,6 +29,7 @@ class FlowSettings extends HTMLElement {
       const [source] = await Promise.all([request(this.dataset.source ?? ""), installation.loadTitles()]);
       const flow = new FlowText(source?.data.text ?? "").value;
       if (flow) this.#arrange(new Scope(flow, installation));
+      if (flow) await this.#showMissingThings(flow);
     } finally {
       this.removeAttribute("aria-busy");
     }
@@ -35,6 +38,23 @@ class FlowSettings extends HTMLElement {
     this.#reveal(wrong ?? wanted ?? [...this.#fields.values()].find(lacksValue));
     const control = (wrong ?? wanted)?.querySelector("input:not([type=hidden]), select, textarea");
     if (control instanceof HTMLElement) control.focus();
+  }
+
+  /**
+   * Whoever starts the flow chooses a pool or an area, so its building needs one, although no setting names it.
+   * @param {import("./builder/values.js").Value} flow
+   */
+  async #showMissingThings(flow) {
+    const kinds = Object.values(flow.document?.metadata?.["spalla/input"] ?? {});
+    const { site } = this.dataset;
+    for (const [kind, address] of Object.entries(CHOSEN_AT_START).filter(([name]) => kinds.includes(name))) {
+      /** @type {{ site?: string, doors?: string[] }[] | undefined} */
+      const rows = (await request(`/api/v1/${kind}s?limit=1000`))?.data;
+      if (!rows || rows.some((row) => !site || (row.site ?? row.doors?.[0]?.split("/")[0] ?? site) === site)) continue;
+      const problem = problemLine({ severity: "missing", text: word("missing", { names: "" }) });
+      problem.lastElementChild?.append(make("a", { href: address }, word(`needs-${kind}`)));
+      this.prepend(problem);
+    }
   }
 
   /** @param {Scope} scope */

@@ -1,9 +1,10 @@
 // The controls for the arguments of a call: a picker where the table in functions.js names one, and otherwise what the schema asks for.
 
-import { checkbox, duration, grouped, labelled, line, lines, required, select, severalOf, yaml } from "./controls.js";
+import { duration, grouped, labelled, line, lines, plainText, required, select, severalOf, yaml } from "./controls.js";
 import { isExpression, writeParts } from "./expressions.js";
 import { MAIN_ARGUMENTS, pickerOf } from "./functions.js";
 import { iconButton, knownWord, make, word } from "./page.js";
+import { noCondition } from "./refusals.js";
 import { argumentTitle } from "./summaries.js";
 import { textWithFields } from "./text-control.js";
 import { isObject, sentenceCase, valueAt } from "./values.js";
@@ -38,7 +39,8 @@ export function argumentControls(form) {
     made.dataset.argument = name;
     return made;
   };
-  return { main: names.filter(isMain).map(control), more: names.filter((name) => !isMain(name)).map(control) };
+  const main = names.filter(isMain).flatMap((name) => [control(name), ...(name === "to" && step.call === "human.approval" && noCondition(step.main) ? [form.noControl()] : [])]);
+  return { main, more: names.filter((name) => !isMain(name)).map(control) };
 }
 
 /**
@@ -73,7 +75,7 @@ function schemaControl(binding, form, path, schema, isRequired) {
   const { value } = binding;
   const types = [schema.type ?? []].flat();
   const current = form.scope.describe(value);
-  if (path[0] === "continueIfNotOk" && typeof (value ?? false) === "boolean") return checkbox(binding);
+  if (path[0] === "continueIfNotOk" && form.step.call === "human.task" && typeof (value ?? false) === "boolean") return form.noControl();
   if (schema.enum || types[0] === "boolean") {
     const choices = (schema.enum ?? [true, false]).map((/** @type {Value} */ one) => ({ value: one, title: form.scope.describe(one, "choice") }));
     return labelled(binding, select(binding, choices, { empty: word(isRequired ? "choose" : "not-set"), current }));
@@ -99,7 +101,7 @@ function pickerControl(picker, binding, form, isRequired) {
   const { scope } = form;
   const { value } = binding;
   const isList = value === undefined || Array.isArray(value);
-  const describe = (/** @type {Value} */ one) => scope.describe(one?.title ?? one?.name ?? one, picker) ?? String(one);
+  const describe = (/** @type {Value} */ one) => plainText(one?.value) || (scope.describe(one?.title ?? one?.name ?? one, picker) ?? String(one));
   switch (picker) {
     case "":
       return undefined;

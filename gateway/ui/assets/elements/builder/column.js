@@ -2,7 +2,7 @@
 
 import { icon, iconButton, make, word } from "./page.js";
 import { START, functionsOf, stageOf, stagesInside, stepAt, stepsIn } from "./steps.js";
-import { notesOf, problemLine, problemsOf, summaryOf, symbolOf, titleOf } from "./summaries.js";
+import { noTitle, notesOf, problemLine, problemsOf, summaryOf, symbolOf, titleOf } from "./summaries.js";
 import { isEqual, pointer, shortened } from "./values.js";
 
 /** @typedef {import("./values.js").Path} Path */
@@ -123,7 +123,8 @@ function drawStep(view, step) {
   const card = make("div", { class: "step-card" }, opener, make("span", { class: "step-buttons" }, jump, fold), ...problems.map(problemLine));
   const inner = (isUnfolded ? step.lists : []).map(({ role, path }) => {
     const joint = role === "branches" ? word(step.main.fork.compete ? "or" : "and-meanwhile") : undefined;
-    return make("div", { class: "step-inside" }, role === "catch" && make("p", { class: "small muted" }, word("if-it-fails")), drawList(view, path, joint));
+    const heading = role === "no" ? word("on-no", { answer: noTitle(step, scope) }) : role === "catch" && word("if-it-fails");
+    return make("div", { class: "step-inside" }, heading && make("p", { class: "small muted" }, heading), drawList(view, path, joint));
   });
   return [card, ...inner];
 }

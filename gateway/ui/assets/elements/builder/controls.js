@@ -151,7 +151,7 @@ export function lines(binding) {
  * `null` unless the value is a text without fields.
  * @param {Value} value
  */
-function plainText(value) {
+export function plainText(value) {
   const parts = typeof value === "string" ? readParts(value) : null;
   return parts?.every((part) => typeof part === "string") ? parts.join("") : null;
 }

@@ -3,7 +3,7 @@
 import { labelled, select } from "./controls.js";
 import { writeParts } from "./expressions.js";
 import { CARDS } from "./functions.js";
-import { icon, iconButton, make, word } from "./page.js";
+import { icon, iconButton, make, redraw, word } from "./page.js";
 import { readProcedure } from "./procedure.js";
 
 /** @typedef {import("./values.js").Value} Value */
@@ -40,30 +40,58 @@ export function chooseCard(add, paste) {
 
 /**
  * @param {import("./scope.js").Scope} scope
- * @param {(tasks: Value[], title: string) => void} add
+ * @param {(tasks: Value[], title: string) => void} add `title` is empty if the flow has one.
  */
 export function pasteProcedure(scope, add) {
-  const text = make("textarea", { id: "procedure", rows: 10, autofocus: true, placeholder: word("paste-example") });
-  const count = make("p", { class: "muted small", "aria-live": "polite" });
+  const text = make("textarea", { id: "procedure", rows: 6, autofocus: true, placeholder: word("paste-example") });
+  const preview = make("section", { class: "paste-preview", "aria-label": word("paste-preview"), tabindex: 0, hidden: true });
   /** @type {string | undefined} */
   let role;
   const chooseRole = (/** @type {string} */ chosen) => Boolean((role = chosen));
   const who = { id: "procedure-role", label: word("paste-who"), value: undefined, write: chooseRole };
   const confirm = make("button", { type: "button", class: "primary", disabled: true }, word("paste-add"));
+  const read = () => {
+    const procedure = readProcedure(text.value);
+    const [first] = procedure.instructions;
+    if (!scope.flow.document?.title || !procedure.title || !first) return procedure;
+    first.stage = [procedure.title, first.stage].filter(Boolean).join(": ");
+    return { ...procedure, title: "" };
+  };
   text.addEventListener("input", () => {
-    const { instructions } = readProcedure(text.value);
-    confirm.disabled = instructions.length === 0;
-    count.textContent = word("paste-count", { steps: instructions.length, checks: instructions.flatMap(({ checks }) => checks).length });
+    const procedure = read();
+    confirm.disabled = preview.hidden = procedure.instructions.length === 0;
+    redraw(preview, drawProcedure(procedure));
   });
   confirm.addEventListener("click", () => {
-    const { title, instructions } = readProcedure(text.value);
-    const tasks = instructions.map(({ title: instruction, checks }) => ({
-      call: "human.task",
-      with: { ...(role && { to: `role:${role}` }), title: writeParts([instruction]), ...(checks.length > 0 && { checks: checks.map((check) => writeParts([check])) }) },
-    }));
+    const { title, notes, instructions } = read();
     dialog.close();
-    add(tasks, title);
+    add(instructions.map((instruction) => taskOf(instruction, notes, role)), title);
   });
-  const fields = [labelled({ id: text.id, label: word("paste-text") }, text, count), labelled(who, select(who, scope.things("role")))];
+  const fields = [labelled({ id: text.id, label: word("paste-text") }, text), preview, labelled(who, select(who, scope.things("role")))];
   const dialog = show(word("paste"), ...fields, make("div", { class: "actions" }, confirm));
+}
+
+/** @param {import("./procedure.js").Procedure} procedure */
+function drawProcedure({ title, notes, instructions }) {
+  const row = (/** @type {string} */ symbol, /** @type {import("./page.js").Child} */ text) => make("p", { class: "small" }, icon(symbol), make("span", {}, text));
+  const steps = instructions.map((step) => {
+    const details = [...step.checks.map((check) => row("list-checks", check)), ...step.notes.map((note) => row("info", note))];
+    return make("li", {}, step.stage && row("flag", `${word("stage")}: ${step.stage}`), row("user-check", make("strong", {}, step.title)), make("div", {}, ...details));
+  });
+  return [title && make("h3", {}, `${word("flow-title")}: ${title}`), make("ol", {}, ...steps), ...notes.map((note) => row("info", word("paste-for-all", { note })))];
+}
+
+/**
+ * @param {import("./procedure.js").Instruction} instruction
+ * @param {string[]} general The notes for every step.
+ * @param {string | undefined} role
+ */
+function taskOf({ title, stage, checks, notes }, general, role) {
+  const show = [...notes, ...general].map((note, index) => {
+    const [, label = word("paste-note"), text = note] = /^(\p{L}+)\s*:\s+(.+)/u.exec(note) ?? [];
+    return { name: `note${index + 1}`, title: label, value: writeParts([text]) };
+  });
+  const lists = Object.entries({ checks: checks.map((check) => writeParts([check])), show }).filter(([, items]) => items.length > 0);
+  const given = { ...(role && { to: `role:${role}` }), title: writeParts([title]), ...Object.fromEntries(lists) };
+  return { ...(stage && { metadata: { "spalla/milestone": stage } }), call: "human.task", with: given };
 }

@@ -10,10 +10,11 @@ import { drawHead, withTitle } from "./head.js";
 import { Installation } from "./installation.js";
 import { icon, iconButton, make, redraw, replaceSiblings, word } from "./page.js";
 import { Phone, hasWorkItem } from "./phone.js";
+import { branchTask, noCondition } from "./refusals.js";
 import { Scope } from "./scope.js";
 import { Form, SOURCE_ID } from "./step-form.js";
-import { START, allCards, allSteps, freeName, isInList, stepAt } from "./steps.js";
-import { NEW_NAMES, plainTitle, problemLine, problemsOf, sentenceOf, symbolOf, titleOf } from "./summaries.js";
+import { START, allCards, allSteps, freeName, innerItems, isInList, stepAt } from "./steps.js";
+import { NEW_NAMES, mistakesOf, plainTitle, problemLine, problemsOf, sentenceOf, symbolOf, titleOf } from "./summaries.js";
 import { isEqual, isObject, pointer, sentenceCase, valueAt } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
@@ -22,6 +23,8 @@ import { isEqual, isObject, pointer, sentenceCase, valueAt } from "./values.js";
 /** @typedef {import("./summaries.js").Finding} Finding */
 
 const UNDO_MAX = 200;
+// One change of the installation is reported several times.
+const RELOAD_PAUSE_MS = 300;
 const AT_A_CARD = /^\/(do\/|use\/functions\/|schedule\b)/;
 
 export class FlowBuilder extends HTMLElement {
@@ -51,6 +54,7 @@ export class FlowBuilder extends HTMLElement {
   #typedIn;
   /** The control of the last edit, if each of its values replaces the one before: see `Edit`. @type {string | undefined} */
   #triedIn;
+  #reloadTimer = 0;
 
   /** @param {import("../yaml-editor.js").Editor} editor */
   async start(editor) {
@@ -62,8 +66,12 @@ export class FlowBuilder extends HTMLElement {
     this.addEventListener("keydown", (event) => this.#handleKey(event));
     await this.#installation.load(this.dataset.name ?? "", this.dataset.site ?? "");
     editor.on("changes", () => this.hidden || this.refresh());
-    // Registers are edited in another tab.
-    window.addEventListener("focus", () => this.#reloadRegisters());
+    this.closest("live-page")?.addEventListener("topics-changed", (event) => {
+      const topics = /** @type {CustomEvent<string[] | null>} */ (event).detail;
+      if (topics && !topics.includes("resources")) return;
+      clearTimeout(this.#reloadTimer);
+      this.#reloadTimer = setTimeout(() => this.#reloadInstallation(), RELOAD_PAUSE_MS);
+    });
     this.removeAttribute("aria-busy");
     this.refresh();
     this.#draw();
@@ -87,19 +95,28 @@ export class FlowBuilder extends HTMLElement {
     this.#drawColumn();
   }
 
-  /** Opens the first step that lacks a value, and returns whether there is one. */
+  /** The first step that would pass over an answer or a result. */
+  findMistake() {
+    this.refresh();
+    const scope = this.#scope;
+    return (isObject(scope.flow) ? allCards(scope.flow) : []).find((step) => mistakesOf(step, scope).length > 0);
+  }
+
+  /** Opens the first step that has a mistake or lacks a value, and returns whether there is one. */
   openUnfinished() {
+    const mistake = this.findMistake();
     const scope = this.#scope;
     const steps = isObject(scope.flow) ? allCards(scope.flow) : [];
-    const unfinished = steps.find((step) => problemsOf(step, [], scope, true).some(({ severity }) => severity === "missing"));
-    // Only the gateway decides what cannot be deployed. It accepts an event without a type, which never comes.
-    const hasEmptyType = unfinished && JSON.stringify(unfinished.task).includes('"type":""');
-    if (!unfinished || !(hasEmptyType || this.#findings.some(({ severity }) => severity === "error"))) return false;
+    const lacking = steps.find((step) => problemsOf(step, [], scope, true).some(({ severity }) => severity === "missing"));
+    // The gateway decides which values are needed. But it accepts an event without a type, which never comes.
+    const isRefused = JSON.stringify(lacking?.task ?? {}).includes('"type":""') || this.#findings.some(({ severity }) => severity === "error");
+    const unfinished = mistake ?? (isRefused ? lacking : undefined);
+    if (!unfinished) return false;
     const around = steps.filter(({ path }) => pointer(unfinished.at).startsWith(`${pointer(path)}/`));
     for (const step of around) this.#unfolded.add(foldKey(step));
     this.#drawColumn();
     this.#open(unfinished.at);
-    this.#status.replaceChildren(problemLine({ severity: "error", text: word("unfinished") }));
+    this.#status.replaceChildren(problemLine({ severity: "error", text: word(mistake ? "mistaken" : "unfinished") }));
     return true;
   }
 
@@ -128,13 +145,19 @@ export class FlowBuilder extends HTMLElement {
     return /** @type {HTMLElement} */ (this.querySelector(selector));
   }
 
-  async #reloadRegisters() {
-    const known = () => JSON.stringify(this.#installation.lists.registers.map(({ name, title, fields }) => [name, title, fields]));
-    const before = known();
-    await this.#installation.loadRegisters();
-    if (known() === before) return;
+  /** Registers, connections and the like are added in another tab, or by a colleague. */
+  async #reloadInstallation() {
+    const installation = new Installation();
+    const timer = this.#reloadTimer;
+    await installation.load(this.dataset.name ?? "", this.dataset.site ?? "");
+    // Without an answer of the gateway, all its lists are empty.
+    if (timer !== this.#reloadTimer || installation.functions.size === 0 || installation.fingerprint() === this.#installation.fingerprint()) return;
+    this.#installation = installation;
     this.#triedIn = undefined;
-    this.#draw();
+    // The control in which the user types would lose its caret.
+    if (document.hasFocus() && this.querySelector(":is(input, textarea, [role=textbox]):focus")) {
+      this.addEventListener("focusout", () => setTimeout(() => this.#draw(), RELOAD_PAUSE_MS), { once: true });
+    } else this.#draw();
   }
 
   /**
@@ -209,13 +232,13 @@ export class FlowBuilder extends HTMLElement {
     const at = /** @type {Path} */ (this.#selected);
     return this.#change((text) => {
       const step = stepAt(text.value, at);
-      const changed = edit(text, step);
+      const changed = how.typedIn === SOURCE_ID ? edit(text, step) : withCurrentBranch(edit(text, step), step);
       // A mapping goes with its last key, and the form would then write into the next step.
       if (how.typedIn !== SOURCE_ID && stepAt(changed.value, at).name !== step.name) throw new EditRefused();
       const named = how.typedIn === SOURCE_ID ? changed : this.#named(changed, at);
       // The steps for a failure, or of a group, are shown when the form has added them.
       const now = stepAt(named.value, at);
-      if (now.lists.length > step.lists.length) this.#unfolded.add(foldKey(now));
+      if (now.lists.length > step.lists.length || this.#unfolded.has(foldKey(step))) this.#unfolded.add(foldKey(now));
       return named;
     }, how);
   };
@@ -228,11 +251,12 @@ export class FlowBuilder extends HTMLElement {
   #named(text, at) {
     const step = stepAt(text.value, at);
     const isTarget = JSON.stringify(text.value).includes(`"then":${JSON.stringify(step.name)}`);
-    if (!this.#added.has(step.name) || !isInList(at) || step.action === undefined || step.main !== step.task || isTarget) return text;
+    if (!this.#added.has(step.name) || !isInList(at) || step.action === undefined || isTarget) return text;
     const others = allSteps(text.value).map(({ name }) => name).filter((name) => name !== step.name);
     const name = nameFor(step, new Scope(text.value, this.#installation), others);
     this.#added.add(name);
-    return name === step.name ? text : text.rename(at, name);
+    if (name === step.name) return text;
+    return innerItems(step).reduce((renamed, inner) => renamed.rename(inner.at, `${name}${inner.part}`), text).rename(at, name);
   }
 
   /**
@@ -416,6 +440,17 @@ export class FlowBuilder extends HTMLElement {
  */
 function nameFor(step, scope, taken) {
   return freeName(sentenceCase(NEW_NAMES[step.kind] ?? "") || plainTitle(step, scope) || step.kind, taken);
+}
+
+/**
+ * The condition of the branch for a "no" follows the possible answers.
+ * @param {FlowText} text After an edit of the step.
+ * @param {Step} step Before that edit.
+ */
+function withCurrentBranch(text, { onNo, main, mainPath }) {
+  const [before, now] = [noCondition(main), noCondition(valueAt(text.value, mainPath))];
+  const isOutdated = onNo && before && now && isEqual(valueAt(text.value, onNo.path), branchTask(onNo, before));
+  return isOutdated ? text.set(onNo.path, branchTask(onNo, now)) : text;
 }
 
 customElements.define("flow-builder", FlowBuilder);

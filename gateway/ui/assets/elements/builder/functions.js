@@ -2,6 +2,8 @@
 //
 // A function that is missing here still gets a form, from its schema alone.
 
+import { REFUSAL } from "./refusals.js";
+
 /** @typedef {import("./values.js").Value} Value */
 
 /** @type {Record<string, { symbol: string, calls: string[] }>} The cards that "+" offers, with their actions: see `Step`. The first is the default. */
@@ -9,9 +11,10 @@ export const CARDS = {
   ask: { symbol: "user-check", calls: ["human.task", "human.approval"] },
   wait: { symbol: "hourglass", calls: ["entry.wait-for-arrival", "entry.wait-for-measurement", "entry.wait-until", "listen", "wait"] },
   operate: { symbol: "door-open", calls: ["device.command", "device.read"] },
-  system: { symbol: "plug", calls: [] },
+  // After the operations of connections.
+  system: { symbol: "plug", calls: ["entry.save-values", "entry.find-one", "visit.update", "audit.note", "sheet.appendRow", "run", "emit"] },
   reserve: { symbol: "square-parking", calls: ["resource.allocate", "resource.release", "resource.releaseAll"] },
-  access: { symbol: "key-round", calls: ["credential.issue", "access.grant", "access.revoke", "credential.revoke", "access.addMember", "access.removeMember"] },
+  access: { symbol: "key-round", calls: ["credential.issue", "access.grant", "access.revoke", "credential.revoke", "access.addMember", "access.removeMember", "credential.endBadges"] },
   message: { symbol: "send", calls: ["notify.send", "notify.broadcast"] },
   decide: { symbol: "split", calls: ["switch", "refuse", "fork", "for"] },
 };
@@ -91,14 +94,14 @@ export function cardOf(call) {
  */
 export function newTask(call) {
   if (call === "wait") return { wait: "PT10M" };
-  // The empty condition keeps the flow from being deployed until it has one.
-  if (call === "switch") return { switch: [{ case1: { when: "", then: "end" } }, { otherwise: { then: "continue" } }] };
+  // The empty values keep the flow from being deployed until its author has chosen them.
+  if (call === "switch") return { switch: [{ case1: { when: "", then: "" } }, { otherwise: { then: "continue" } }] };
   if (call === "listen") return { listen: { to: NEW_SELECTION } };
   if (call === "fork") return { fork: { branches: [] } };
   if (call === "for") return { for: { in: "" }, do: [] };
   if (call === "emit") return { emit: { event: { with: { type: "" } } } };
   if (call === "run") return { run: { workflow: { namespace: "", name: "", version: "latest" } } };
-  if (call === "refuse") return { set: { outcome: "refused" }, then: "end" };
+  if (call === "refuse") return { set: REFUSAL, then: "end" };
   if (call === "credential.issue") return { call, with: { holder: "" }, export: { as: "$context + { pass: . }" } };
   if (call === "access.grant") return { call, with: { credential: `\${ ${PASS}.credentialId }` } };
   if (call === "resource.allocate") return { call, with: { queue: "fifo" } };
@@ -113,7 +116,8 @@ export function newTask(call) {
 export function newTasks(card, hasRegister) {
   // Arrivals and measurements are those of entries.
   if (card === "wait" && !hasRegister) return [newTask("listen")];
-  const [first = "", second] = CARDS[card].calls;
+  if (card === "system") return [newTask("")];
+  const [first, second] = CARDS[card].calls;
   // A pass alone opens nothing.
   return (card === "access" ? [first, second] : [first]).map(newTask);
 }

@@ -25,7 +25,7 @@ export class Installation {
 
   /** What the titles of cards need. */
   async loadTitles() {
-    await Promise.all([this.loadRegisters(), this.#loadFunctions(), this.#loadTranslations()]);
+    await Promise.all([this.#loadRegisters(), this.#loadFunctions(), this.#loadTranslations()]);
   }
 
   /**
@@ -39,9 +39,10 @@ export class Installation {
     await Promise.all([...profiles].map(async (name) => this.profiles.set(name, (await request(`/api/v1/resources/profile/${name}`))?.data)));
   }
 
-  async loadRegisters() {
-    const answer = await request("/api/v1/registers");
-    this.lists.registers = answer?.data ?? this.lists.registers;
+  /** Differs if forms would offer something else. The states of devices and the numbers of runs are not part of it. */
+  fingerprint() {
+    const names = Object.values(this.lists).map((rows) => rows.map(({ id, name, title, fields }) => [id, name, title, fields]));
+    return JSON.stringify([names, this.connections, this.settings]);
   }
 
   /**
@@ -53,6 +54,10 @@ export class Installation {
   abilities(id, part) {
     const profiles = id === undefined ? [...this.profiles.values()] : [this.profiles.get(this.lists.devices.find((device) => device.id === id)?.profile)];
     return Object.assign({}, ...profiles.flatMap((profile) => profile?.capabilities ?? []).map((capability) => capability[part]));
+  }
+
+  async #loadRegisters() {
+    this.lists.registers = (await request("/api/v1/registers"))?.data ?? [];
   }
 
   async #loadTranslations() {

@@ -1,7 +1,11 @@
-// Turns a written procedure, as it is pasted from a word processor, into steps with checks.
+// Turns a written procedure, as it is pasted from a word processor, into steps with checks. No line is dropped.
 
-/** @typedef {{ title: string, checks: string[] }} Instruction */
-/** @typedef {{ style: string, indent: number, text: string }} Point */
+/** @typedef {{ title: string, stage: string, checks: string[], notes: string[] }} Instruction `stage` is the heading above it. */
+/** @typedef {{ title: string, notes: string[], instructions: Instruction[] }} Procedure Its notes are for every step. */
+/** @typedef {{ style: string, indent: number, text: string, isSetOff: boolean }} Paragraph `style` is empty without a marker. */
+
+const NOTE = /^(?:note|n\.?b\.?|important|warning|caution|attention|danger|hinweis|wichtig|achtung|warnung|vorsicht|gefahr)\s*[:!]/i;
+const SENTENCE_END = /[.!?]$/;
 
 // Word pastes the bullets of its symbol fonts as characters for private use, and those of the second level as the letter o.
 const MARKERS = Object.entries({
@@ -14,37 +18,65 @@ const MARKERS = Object.entries({
 });
 
 /**
- * A line without a marker continues the point above it. In a text without markers, each line is a step.
+ * In a text without markers, each line is a step.
  * @param {string} text
- * @returns {{ title: string, instructions: Instruction[] }} `title` is the first line above the list.
+ * @returns {Procedure}
  */
 export function readProcedure(text) {
-  const lines = text.replaceAll("\u00a0", " ").split(/\r\n|[\n\r\v\u2028]/).filter((line) => line.trim()).map(readLine);
-  const start = lines.findIndex(({ style }) => style);
-  if (start < 0) return { title: "", instructions: lines.map((line) => ({ title: line.text, checks: [] })) };
-  /** @type {Point[]} */
-  const points = [];
-  for (const line of lines.slice(start)) {
-    if (line.style) points.push(line);
-    else points[points.length - 1].text += ` ${line.text}`;
-  }
-  const [top] = points;
-  /** @type {Instruction[]} */
-  const instructions = [];
-  for (const point of points.filter((one) => one.text.trim())) {
-    // Numbers are often aligned at their right, so only the indentation of other markers counts.
-    const isStep = point.style === top.style && (point.style === "number" ? point.indent <= top.indent + 2 : point.indent <= top.indent + 1);
+  const paragraphs = readParagraphs(text);
+  const top = paragraphs.find(({ style }) => style);
+  /** @type {Procedure} */
+  const procedure = { title: "", notes: [], instructions: [] };
+  const { instructions } = procedure;
+  const last = paragraphs.findLastIndex(({ style }) => style);
+  let stage = "";
+  for (const [index, paragraph] of paragraphs.entries()) {
     const above = instructions.at(-1);
-    if (isStep || !above) instructions.push({ title: point.text.trim().replace(/:$/, ""), checks: [] });
-    else above.checks.push(point.text.trim());
+    const next = paragraphs[index + 1];
+    const plain = paragraph.text.replace(/:$/, "");
+    const isNote = NOTE.test(paragraph.text);
+    const isListed = top ? paragraph.style !== "" : !isNote && !(index === 0 && next && (paragraph.text.endsWith(":") || next.isSetOff));
+    if (isListed && top && above && !isStep(paragraph, top)) above.checks.push(paragraph.text);
+    else if (isListed) {
+      instructions.push({ title: plain, stage, checks: [], notes: [] });
+      stage = "";
+    } else if (index === 0 && !isNote) procedure.title = plain;
+    else if (top && next && isStep(next, top) && !isNote && !SENTENCE_END.test(paragraph.text)) stage = plain;
+    // What stands above or below the whole list is about all of it.
+    else (above && (top ? index < last : next) ? above : procedure).notes.push(paragraph.text);
   }
-  return { title: start > 0 ? lines[0].text.replace(/:$/, "") : "", instructions };
+  return procedure;
 }
 
 /**
- * @param {string} line
- * @returns {Point}
+ * @param {Paragraph} point
+ * @param {Paragraph} top The first point of the list.
  */
+function isStep(point, top) {
+  // Numbers are often aligned at their right, so their indentation can differ more.
+  return point.style === top.style && point.indent <= top.indent + (point.style === "number" ? 2 : 1);
+}
+
+/**
+ * Joins the lines of a point that were wrapped.
+ * @param {string} text
+ */
+function readParagraphs(text) {
+  /** @type {Paragraph[]} */
+  const paragraphs = [];
+  const lines = text.replaceAll("\u00a0", " ").split(/\r\n|[\n\r\v\u2028]/);
+  for (const [index, source] of lines.entries()) {
+    if (source.trim() === "") continue;
+    const line = { ...readLine(source), isSetOff: lines[index - 1]?.trim() === "" };
+    const above = paragraphs.at(-1);
+    const beginsAnew = line.style || line.isSetOff || NOTE.test(line.text) || (line.indent === 0 && SENTENCE_END.test(above?.text ?? ""));
+    if (above?.style && (!beginsAnew || (above.text === "" && !line.style))) above.text = `${above.text} ${line.text}`.trim();
+    else paragraphs.push(line);
+  }
+  return paragraphs.filter((paragraph) => paragraph.text);
+}
+
+/** @param {string} line */
 function readLine(line) {
   const indent = line.replaceAll("\t", "    ").search(/\S/);
   const content = line.trimStart();

@@ -3,8 +3,9 @@
 import { readDuration, readParts, sourceOf } from "./expressions.js";
 import { MESSAGE, PASS, RESULTS } from "./functions.js";
 import { knownWord, word } from "./page.js";
+import { originOf } from "./results.js";
 import { allCards, allSteps, stepAt } from "./steps.js";
-import { isObject, sentenceCase, valueAt } from "./values.js";
+import { isObject, pointer, sentenceCase, valueAt } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
 /** @typedef {import("./steps.js").Step} Step */
@@ -21,6 +22,8 @@ export class Scope {
   #titles;
   /** The function of each step. @type {string[] | undefined} */
   #calls;
+  /** By the pointer of a list. @type {Map<string, { step: Step, role: string }> | undefined} */
+  #outer;
 
   /**
    * @param {Value} flow
@@ -74,6 +77,15 @@ export class Scope {
   countCalls(call) {
     this.#calls ??= allCards(this.flow).map((step) => step.call);
     return this.#calls.filter((one) => one === call).length;
+  }
+
+  /**
+   * The step that has this one in one of its lists, with the role of that list.
+   * @param {Step} step
+   */
+  outerOf(step) {
+    this.#outer ??= new Map(allCards(this.flow).flatMap((one) => one.lists.map(({ role, path }) => [pointer(path), { step: one, role }])));
+    return this.#outer.get(pointer(step.at.slice(0, -1)));
   }
 
   /** @param {string} call */
@@ -161,8 +173,7 @@ export class Scope {
       choices: setting?.enum,
       group: word("group-settings"),
     }));
-    const index = Number(step?.at.at(-1) ?? 0);
-    const previous = step && index > 0 && step.at.at(-2) !== "branches" ? stepAt(this.flow, step.at.with(-1, index - 1)) : undefined;
+    const previous = step && originOf(step, this);
     const passesResult = previous && !previous.main.output && !previous.task.output;
     const others = [{ reference: "$workflow.id", title: word("run-number"), type: "text", group: word("group-others") }];
     if (step && allSteps(this.flow).some(({ call, main }) => call === "credential.issue" && /\bpass: \./.test(main.export?.as))) {

@@ -6,9 +6,10 @@ import { duration, grouped, labelled, line, select, sourceText } from "./control
 import { readParts, writeParts } from "./expressions.js";
 import { CARDS, cardOf, newTask } from "./functions.js";
 import { icon, make, word } from "./page.js";
+import { BRANCH_MODES, mayRefuse, noCondition, readCases, withCases } from "./refusals.js";
 import { startControls } from "./start.js";
 import { KINDS, allSteps, freeName, functionsOf, isInList, rewrap, stageOf, stepsIn } from "./steps.js";
-import { casesOf, functionTitle, targetTitle, titleOf } from "./summaries.js";
+import { functionTitle, noMode, noTitle, targetTitle, titleOf } from "./summaries.js";
 import { taskControls } from "./task-controls.js";
 import { isEqual, isObject, sentenceCase, valueAt, withValue } from "./values.js";
 
@@ -26,6 +27,7 @@ import { isEqual, isObject, sentenceCase, valueAt, withValue } from "./values.js
 /** @typedef {(edit: (text: FlowText, step: Step) => FlowText, how?: Edit) => boolean} Change */
 
 export const SOURCE_ID = "step-source";
+const REFUSE = { then: "end", refuses: true };
 const RETRY = { delay: "PT1M", limit: { attempt: { count: 3 } } };
 // What is made of the result of one action means nothing for another.
 const OF_THE_ACTION = [...KINDS, "with", "output", "export"];
@@ -87,6 +89,24 @@ export class Form {
     return this.#bind(path.join("-"), label, (step) => [...step.mainPath, ...path]);
   }
 
+  /** What happens when a decision is declined, or a check is not OK. */
+  noControl() {
+    const { step, scope } = this;
+    const isTask = step.call === "human.task";
+    const id = "step-on-no";
+    const write = (/** @type {string} */ mode) => this.change((text, one) => {
+      if (mode === noMode(one, scope) || mode === "own") return text;
+      const stops = ["stop", "fails"].includes(mode);
+      const main = isTask ? withValue(one.main, ["with", "continueIfNotOk"], stops ? undefined : true) : one.main;
+      const onNo = stops || (isTask && mode === "go-on") ? undefined : { mode, steps: one.onNo?.steps ?? [] };
+      return text.set(one.path, rewrap(one, { main, onNo }));
+    }, { triedIn: id });
+    const modes = [...(isTask ? [step.handler ? "fails" : "stop"] : []), ...(noCondition(step.main) ? BRANCH_MODES : ["go-on"])];
+    const binding = { id, label: word("on-no", { answer: noTitle(step, scope) }), value: noMode(step, scope), write };
+    const choices = modes.map((mode) => ({ value: mode, title: word(`no-${mode}`) }));
+    return labelled(binding, select({ ...binding, write: (mode) => mode !== undefined && write(mode) }, choices, { empty: null, current: word("no-own") }));
+  }
+
   /**
    * @param {string} name
    * @param {string} label
@@ -109,7 +129,10 @@ export class Form {
     const systems = ofSetting ? [{ ...scope.connection(current), name: current.split(".")[0], title: ofSetting.title }] : scope.installation.connections;
     const operations = systems.flatMap(({ name, title, operations = {} }) => Object.keys(operations).map((operation) => choice(`${name}.${operation}`, title)));
     const own = functionsOf(scope.flow).map(({ name }) => choice(name, word("own-functions")));
-    const others = [...scope.installation.functions.keys(), "run", "emit"].filter((call) => cardOf(call) === "system").map((call) => choice(call, "Spalla"));
+    // The other functions, such as those for lockdowns and visits, are offered only in place of one of their family.
+    const isRelated = (/** @type {string} */ call) => cardOf(call) === "system" && call.split(".")[0] === current.split(".")[0];
+    const related = CARDS.system.calls.includes(current) ? [] : [...scope.installation.functions.keys()].filter(isRelated);
+    const others = [...new Set([...CARDS.system.calls, ...related])].map((call) => choice(call, "Spalla"));
     const choices = card === "system" ? [...operations, ...own, ...others] : CARDS[card].calls.map((call) => choice(call));
     const id = "step-action";
     const write = (/** @type {string} */ call) => this.change((text, one) => (call === one.action ? text : this.#withAction(text, one, call)), { triedIn: id });
@@ -133,32 +156,44 @@ export class Form {
     if (kept.length > 0) task.with = { ...task.with, ...Object.fromEntries(kept) };
     const rest = Object.entries(step.main).filter(([key]) => !OF_THE_ACTION.includes(key) && !(key === "then" && step.action === "refuse"));
     const main = { ...Object.fromEntries(rest), ...task };
-    return text.set(step.path, step.main === step.task ? main : rewrap({ ...step, main }, {}, "call" in task ? step.task.catch : undefined));
+    const onNo = call === "human.approval" ? { mode: "refuse", steps: [] } : undefined;
+    if (step.main === step.task && !onNo) return text.set(step.path, main);
+    return text.set(step.path, rewrap(step, { main, saves: {}, handler: "call" in task ? step.handler : undefined, onNo }));
   }
 
   #cases() {
-    const cases = casesOf(this.step);
-    const setCases = (/** @type {(items: Value[]) => Value[]} */ edit) => this.change((text, step) => text.set([...step.path, "switch"], edit(step.main.switch)));
-    const rows = cases.map(({ name, when }, index) => {
-      const then = this.bindMain(["switch", index, name, "then"], word(when === undefined ? "otherwise" : "then"));
-      if (when === undefined) return this.#then(then);
+    const cases = readCases(this.step.task);
+    /** @type {(edit: (current: typeof cases) => typeof cases, how?: Edit) => boolean} */
+    const setCases = (edit, how) => this.change((text, step) => text.set(step.path, withCases(step.task, edit(readCases(step.task)))), how);
+    const ends = mayRefuse(this.step.task) ? [{ value: REFUSE, title: word("call-refuse") }] : [];
+    const rows = cases.map(({ name, when, then: target, refuses }, index) => {
+      const setCase = (/** @type {Value} */ changes, /** @type {Edit} */ how = {}) => setCases((all) => all.with(index, { ...all[index], ...changes }), how);
+      const { id, label } = this.bindMain(["switch", index, name, "then"], word(when === undefined ? "otherwise" : "then"));
+      const write = (/** @type {Value} */ chosen) => setCase(chosen === REFUSE ? REFUSE : { then: chosen ?? "", refuses: false });
+      const then = this.#then({ id, label, value: refuses ? REFUSE : target, write }, ends);
+      if (when === undefined) return then;
       const bound = this.bindMain(["switch", index, name, "when"], word("if"));
-      const condition = conditionControl({ ...bound, write: (value, isTyping) => bound.write(value ?? "", isTyping) }, this.scope, this.scope.references(this.step), word("choose"));
+      const writeWhen = (/** @type {Value} */ value, isTyping = false) => setCase({ when: value ?? "" }, isTyping ? { typedIn: bound.id } : {});
+      const condition = conditionControl({ ...bound, write: writeWhen }, this.scope, this.scope.references(this.step), word("choose"));
       const remove = make("button", { type: "button", class: "plain small", onclick: () => setCases((items) => items.toSpliced(index, 1)) }, icon("trash-2"), word("remove-case"));
-      return make("div", { class: "stack nested" }, condition, this.#then(then), cases.filter((one) => one.when !== undefined).length > 1 && remove);
+      return make("div", { class: "stack nested" }, condition, then, cases.filter((one) => one.when !== undefined).length > 1 && remove);
     });
-    const added = { [freeName("case", cases.map(({ name }) => name))]: { when: "", then: "end" } };
+    const added = { name: freeName("case", cases.map(({ name }) => name)), when: "", then: "" };
     const place = cases.findLastIndex(({ when }) => when !== undefined) + 1;
     const add = make("button", { type: "button", class: "small", id: "step-add-case", onclick: () => setCases((items) => items.toSpliced(place, 0, added)) }, icon("plus"), word("add-case"));
     return rows.toSpliced(place, 0, make("div", {}, add));
   }
 
-  /** @param {Binding} binding */
-  #then(binding) {
+  /**
+   * @param {Binding} binding
+   * @param {import("./scope.js").Choice[]} [ends] Further ones.
+   */
+  #then(binding, ends = []) {
     const { step, scope } = this;
     const siblings = stepsIn(scope.flow, step.at.slice(0, -1)).map(({ name }) => name).filter((name) => name !== step.name);
     const targets = ["continue", "end", ...(step.at.length > 2 ? ["exit"] : []), ...siblings];
-    return labelled(binding, select(binding, targets.map((value) => ({ value, title: targetTitle(value, step, scope) })), { empty: null }));
+    const choices = targets.map((value) => ({ value, title: targetTitle(value, step, scope) }));
+    return labelled(binding, select(binding, [choices[0], ...ends, ...choices.slice(1)], { empty: null }));
   }
 
   #results() {
@@ -172,7 +207,7 @@ export class Form {
       const write = (/** @type {string | undefined} */ field) => this.change((text, one) => {
         const saves = Object.fromEntries(Object.entries(one.saves).filter(([name]) => name !== value));
         if (field) saves[field] = writeParts([{ reference }]);
-        return text.set(one.path, rewrap(one, saves, one.task.catch));
+        return text.set(one.path, rewrap(one, { saves }));
       });
       const binding = { id: `step-result-${index}`, label: word("save-in", { name: title }), value, write };
       return labelled({ ...binding, label: title }, select(binding, fields, { empty: word("not-saved") }));
@@ -223,15 +258,16 @@ export class Form {
 
   #failure() {
     const { step, scope } = this;
-    const value = failureMode(step.task.catch);
+    const value = failureMode(step.handler);
     const write = (/** @type {string} */ mode) => this.change((text, one) => {
       const note = { call: "audit.note", with: { subject: "${ $workflow.id }", text: writeParts([word("failed-note", { step: titleOf(one, scope) })]) } };
       const chosen = { retry: { retry: RETRY }, "go-on": { do: [{ [`${one.name}Failed`]: note }] } }[mode];
-      return mode === failureMode(one.task.catch) ? text : text.set(one.path, rewrap(one, one.saves, chosen));
+      return mode === failureMode(one.handler) ? text : text.set(one.path, rewrap(one, { handler: chosen }));
     }, { triedIn: "step-failure" });
     // Repeating a question or an opening is for a person to decide.
     const mayRetry = Boolean(scope.operation(step.call)) && !scope.operation(step.call).opens;
-    const choices = ["stop", ...(mayRetry ? ["retry"] : []), "go-on"].map((mode) => ({ value: mode, title: word(`failure-${mode}`) }));
+    const titleOfMode = (/** @type {string} */ mode) => (mode === "go-on" && step.onNo ? word("failure-as-no", { answer: noTitle(step, scope) }) : word(`failure-${mode}`));
+    const choices = ["stop", ...(mayRetry ? ["retry"] : []), "go-on"].map((mode) => ({ value: mode, title: titleOfMode(mode) }));
     const binding = { id: "step-failure", label: word("if-it-fails"), value, write };
     return labelled(binding, select(binding, choices, { empty: null, current: word(`failure-${value}`) }));
   }

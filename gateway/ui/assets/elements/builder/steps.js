@@ -1,10 +1,14 @@
 // The tasks of a flow as the steps that cards show.
 //
-// A call is one step together with what its form adds around it: a task that saves its result, and a `catch`.
+// A call is one step together with what its form adds around it: a task that saves its result, a `catch`, and the branch for a "no".
+// The branch stands outside the `try`, so that a failure in it cannot make the flow go on.
 //
 //     name: { if, metadata, try or do: [ the call, the task that saves ], catch }
+//     name: { if, metadata, do: [ the call, the task that saves, the branch ] }
+//     name: { if, metadata, do: [ { try: [ the call, the task that saves ], catch }, the branch ] }
 
 import { readParts } from "./expressions.js";
+import { REFUSAL, branchTask, noCondition, readBranch } from "./refusals.js";
 import { asciiWords, isEqual, isObject, valueAt } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
@@ -21,7 +25,17 @@ import { asciiWords, isEqual, isObject, valueAt } from "./values.js";
  * @property {string} call The function without its version. Empty for other kinds.
  * @property {string | undefined} action What the form offers to change: the function, the kind of the task, or `refuse` for an end as refused.
  * @property {Record<string, string>} saves Expressions over the result, by field.
+ * @property {Value} handler The `catch` of a call.
+ * @property {(import("./refusals.js").Branch & { path: Path }) | undefined} onNo
  * @property {{ role: string, path: Path }[]} lists The lists of steps inside it.
+ */
+/**
+ * @typedef {object} Wrapping Its paths begin at the task of the step.
+ * @property {Path} path Of the call.
+ * @property {Record<string, string>} saves
+ * @property {Path} tryPath Of the task that may have a `catch`.
+ * @property {Step["onNo"]} onNo
+ * @property {Record<string, string | undefined>} names Of the inner tasks, by the ends of the names that forms give them.
  */
 
 // `for` has a `do` too.
@@ -51,27 +65,32 @@ export function stepsIn(flow, path) {
  */
 export function stepAt(flow, at) {
   if (isEqual(at, START)) {
-    return { at, path: at, name: "", kind: "start", action: undefined, task: { schedule: flow.schedule }, main: flow, mainPath: [], call: "", saves: {}, lists: [] };
+    const unwrapped = { saves: {}, handler: undefined, onNo: undefined, lists: [] };
+    return { at, path: at, name: "", kind: "start", action: undefined, task: { schedule: flow.schedule }, main: flow, mainPath: [], call: "", ...unwrapped };
   }
   const item = isInList(at) ? valueAt(flow, at) : { [String(at.at(-1))]: valueAt(flow, at) };
   const [name = "", ...others] = isObject(item) ? Object.keys(item) : [];
   const task = others.length === 0 && isObject(item?.[name]) ? item[name] : {};
   const path = isInList(at) ? [...at, name] : at;
-  const inner = wrappedCall(task);
+  const inner = unwrap(task);
   const main = inner ? valueAt(task, inner.path) : task;
   const kind = KINDS.find((key) => key in main) ?? "unknown";
+  const catchPath = [...path, ...(inner?.tryPath ?? []), "catch"];
+  const onNo = inner?.onNo && { ...inner.onNo, path: [...path, ...inner.onNo.path] };
   const lists = [
     { role: "do", path: [...path, "do"] },
     { role: "do", path: [...path, "try"] },
     { role: "branches", path: [...path, "fork", "branches"] },
     { role: "do", path: [...path, "foreach", "do"] },
-    { role: "catch", path: [...path, "catch", "do"] },
-  ].filter((list) => Array.isArray(valueAt(flow, list.path)) && (!inner || list.role === "catch"));
+    ...(onNo ? [{ role: "no", path: [...onNo.path, "do"] }] : []),
+    { role: "catch", path: [...catchPath, "do"] },
+  ].filter((list) => Array.isArray(valueAt(flow, list.path)) && (!inner || ["catch", "no"].includes(list.role)));
   const call = kind === "call" ? String(main.call ?? "").replace(/[:@].*/, "") : "";
-  const refuses = isEqual(task.set, { outcome: "refused" }) && task.then === "end";
+  const refuses = isEqual(task.set, REFUSAL) && task.then === "end";
   const ofKind = ACTION_KINDS.includes(kind) ? kind : undefined;
   const action = refuses ? "refuse" : kind === "call" ? call : ofKind;
-  return { at, path, name, kind, action, task, main, mainPath: [...path, ...(inner?.path ?? [])], call, saves: inner?.saves ?? {}, lists };
+  const mainPath = [...path, ...(inner?.path ?? [])];
+  return { at, path, name, kind, action, task, main, mainPath, call, saves: inner?.saves ?? {}, handler: valueAt(flow, catchPath), onNo, lists };
 }
 
 /**
@@ -100,18 +119,48 @@ export function allCards(flow) {
   return [stepAt(flow, START), ...allSteps(flow), ...ofFunctions];
 }
 
-/** @param {Value} task */
-function wrappedCall(task) {
+/**
+ * `null` unless the task has one of the forms above.
+ * @param {Value} task
+ * @returns {Wrapping | null}
+ */
+function unwrap(task) {
   const key = "try" in task ? "try" : "do";
-  const body = task[key];
-  if ("for" in task || !Array.isArray(body) || !body.every((item) => isObject(item) && Object.keys(item).length === 1)) return null;
-  const [main, saving] = body.map((item) => Object.values(item)[0]);
-  if (!isObject(main) || !("call" in main) || "if" in main || "then" in main) return null;
-  const path = [key, 0, Object.keys(body[0])[0]];
-  if (body.length === 1) return key === "try" ? { path, saves: {} } : null;
-  const saves = saving?.with?.values;
-  const onlySaves = isObject(saves) && isEqual(saving, savingTask(saves));
-  return body.length === 2 && onlySaves && Object.values(saves).every(isResult) ? { path, saves } : null;
+  const items = namedTasks(task[key]);
+  if ("for" in task || items.length === 0) return null;
+  const plain = readCall(items, [key]);
+  if (plain) return key === "try" || items.length > 1 ? { ...plain, tryPath: [], onNo: undefined } : null;
+  const [[firstName, first], [lastName, last]] = [items[0], items[items.length - 1]];
+  const isTried = items.length === 2 && isEqual(Object.keys(first).sort(), ["catch", "try"]);
+  const tryPath = isTried ? ["do", 0, firstName] : [];
+  const inner = isTried ? readCall(namedTasks(first.try), [...tryPath, "try"]) : readCall(items.slice(0, -1), ["do"]);
+  const branch = inner && key === "do" && readBranch(last, valueAt(task, inner.path));
+  if (!branch) return null;
+  const names = { ...inner.names, Attempt: isTried ? firstName : undefined, Declined: lastName };
+  return { ...inner, tryPath, names, onNo: { ...branch, path: ["do", items.length - 1, lastName] } };
+}
+
+/**
+ * Empty unless each item is a task with a name.
+ * @param {Value} list
+ * @returns {[string, Value][]}
+ */
+function namedTasks(list) {
+  const isNamed = (/** @type {Value} */ item) => isObject(item) && Object.keys(item).length === 1 && isObject(Object.values(item)[0]);
+  return Array.isArray(list) && list.every(isNamed) ? list.flatMap(Object.entries) : [];
+}
+
+/**
+ * A call, alone or with the task that saves its result.
+ * @param {[string, Value][]} items
+ * @param {Path} path Of their list.
+ */
+function readCall(items, path) {
+  const [[name, main] = ["", {}], [savingName, saving] = [], ...others] = items;
+  if (!("call" in main) || "if" in main || "then" in main || others.length > 0) return null;
+  const saves = saving ? saving.with?.values : {};
+  const onlySaves = !saving || (isObject(saves) && isEqual(saving, savingTask(saves)) && Object.values(saves).every(isResult));
+  return onlySaves ? { path: [...path, 0, name], saves, names: { Call: name, Result: savingName } } : null;
 }
 
 /**
@@ -139,24 +188,42 @@ export function allSteps(flow, path = ["do"]) {
 }
 
 /**
- * The task of a call with other saved results, or another `catch`.
+ * The task of a call in which these parts are different.
  * @param {Step} step
- * @param {Record<string, string>} saves
- * @param {Value} handler
+ * @param {{ main?: Value, saves?: Record<string, string>, handler?: Value, onNo?: import("./refusals.js").Branch }} changes `main` is the
+ *   whole task if the call is not wrapped yet.
  */
-export function rewrap(step, saves, handler) {
+export function rewrap(step, changes) {
+  const { saves, handler, onNo, main: whole } = { ...step, ...changes };
   const isWrapped = step.main !== step.task;
-  const entries = Object.entries(step.task);
   const isOuter = (/** @type {string} */ key) => (isWrapped ? !["try", "do", "catch"].includes(key) : OUTER_KEYS.includes(key));
-  const outer = Object.fromEntries(entries.filter(([key]) => isOuter(key)));
-  const main = isWrapped ? step.main : Object.fromEntries(entries.filter(([key]) => !isOuter(key)));
-  const [mainName = `${step.name}Call`, savingName = `${step.name}Result`] = (step.task.try ?? step.task.do ?? []).flatMap(Object.keys);
-  const body = [{ [mainName]: main }];
-  if (Object.keys(saves).length > 0) body.push({ [savingName]: savingTask(saves) });
+  const outer = Object.fromEntries(Object.entries(isWrapped ? step.task : whole).filter(([key]) => isOuter(key)));
+  const main = isWrapped ? whole : Object.fromEntries(Object.entries(whole).filter(([key]) => !isOuter(key)));
+  const names = unwrap(step.task)?.names ?? {};
+  const named = (/** @type {string} */ part, /** @type {Value} */ task) => ({ [names[part] ?? `${step.name}${part}`]: task });
+  const body = [named("Call", main), ...(Object.keys(saves).length > 0 ? [named("Result", savingTask(saves))] : [])];
+  const condition = noCondition(main);
+  if (onNo && condition) {
+    const asking = handler ? [named("Attempt", { try: body, catch: handler })] : body;
+    return { ...outer, do: [...asking, named("Declined", branchTask(onNo, condition))] };
+  }
   if (handler) return { ...outer, try: body, catch: handler };
   // If both have a key such as `export`, one task cannot hold them.
   const isOneTask = body.length === 1 && !Object.keys(main).some((key) => key in outer);
   return isOneTask ? { ...outer, ...main } : { ...outer, do: body };
+}
+
+/**
+ * The paths of the items that forms have put inside a call, and named after it. The innermost come first.
+ * @param {Step} step
+ * @returns {{ at: Path, part: string }[]}
+ */
+export function innerItems(step) {
+  const inner = unwrap(step.task);
+  if (!inner) return [];
+  const call = inner.path.slice(0, -1);
+  const places = { Call: call, Result: call.with(-1, 1), Attempt: inner.tryPath.slice(0, -1), Declined: inner.onNo?.path.slice(0, -1) ?? [] };
+  return Object.entries(places).filter(([part]) => inner.names[part] === `${step.name}${part}`).map(([part, at]) => ({ at: [...step.path, ...at], part }));
 }
 
 /**

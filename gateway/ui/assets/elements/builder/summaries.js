@@ -1,10 +1,12 @@
 // What a card says about its step: a symbol, a title, one line, and what is wrong with it.
 
 import { eventTitle, filtersOf, selectionFacts, selectionTitle } from "./events.js";
-import { readCondition, readParts } from "./expressions.js";
+import { readParts } from "./expressions.js";
 import { conditionInWords, keysIn, namesIn } from "./formula-words.js";
 import { CARDS, MAIN_ARGUMENTS, SYMBOLS, cardOf, pickerOf } from "./functions.js";
 import { icon, knownWord, logo, make, word } from "./page.js";
+import { choicesOf, noCondition, readCases } from "./refusals.js";
+import { isAnswerIgnored, lostResults } from "./results.js";
 import { startSummary, startTitle } from "./start.js";
 import { freeName, isInList, stepsIn } from "./steps.js";
 import { isObject, pointer, sentenceCase, shortened } from "./values.js";
@@ -164,12 +166,16 @@ export function summaryOf(step, scope) {
  * @param {Scope} scope
  */
 export function notesOf(step, scope) {
-  const jumps = casesOf(step).filter(({ when }) => when !== "").map(({ when, then }) => {
-    return `${when === undefined ? word("otherwise") : conditionInWords(when, scope)} → ${targetTitle(then, step, scope)}`;
+  const jumps = readCases(step.main).filter(({ when, then }) => when !== "" && then !== "").map(({ when, then, refuses }) => {
+    return `${when === undefined ? word("otherwise") : conditionInWords(when, scope)} → ${refuses ? word("call-refuse") : targetTitle(then, step, scope)}`;
   });
+  const mode = step.call === "human.approval" || step.main.with?.checks !== undefined ? noMode(step, scope) : undefined;
+  const steps = step.onNo ? stepsIn(scope.flow, [...step.onNo.path, "do"]).map((one) => titleOf(one, scope)).join(", ") : "";
+  const outcome = mode && mode !== "own" && (steps ? word(`no-${mode}-note`, { steps: shortened(steps, 2 * TARGET_LENGTH_MAX) }) : word(`no-${mode}`));
   return [
     ...(step.task.if === undefined ? [] : [word("only-if-note", { condition: conditionInWords(step.task.if, scope) })]),
     ...jumps,
+    ...(outcome ? [`${noTitle(step, scope)} → ${outcome}`] : []),
     ...(step.task.then === undefined || step.action === "refuse" ? [] : [`→ ${targetTitle(step.task.then, step, scope)}`]),
   ];
 }
@@ -199,12 +205,26 @@ function callSummary(step, scope) {
 }
 
 /**
+ * What happens when a decision is declined, or a check is not OK. Besides the modes of a branch: `stop` and `fails` for a check that raises
+ * an error, `own` if other steps read the answer, and `undefined` if nothing does.
  * @param {Step} step
- * @returns {{ name: string, when: Value, then: Value }[]}
+ * @param {Scope} scope
  */
-export function casesOf({ main }) {
-  const items = Array.isArray(main.switch) ? main.switch : [];
-  return items.map((/** @type {Value} */ item) => Object.entries(item ?? {}).map(([name, one]) => ({ name, when: one?.when, then: one?.then }))[0] ?? { name: "" });
+export function noMode(step, scope) {
+  if (step.call === "human.approval") return step.onNo?.mode ?? (isAnswerIgnored(step, scope) ? undefined : "own");
+  const goesOn = step.main.with?.continueIfNotOk ?? false;
+  if (goesOn === false) return step.handler ? "fails" : "stop";
+  return goesOn === true && noCondition(step.main) ? (step.onNo?.mode ?? "go-on") : "own";
+}
+
+/**
+ * The answers that are a "no".
+ * @param {Step} step
+ * @param {Scope} scope
+ */
+export function noTitle(step, scope) {
+  if (step.call === "human.task") return word("not-ok");
+  return choicesOf(step.main).slice(1).map((choice) => scope.choiceTitle(".choice", choice)).join(", ") || word("other-answer");
 }
 
 /**
@@ -250,13 +270,16 @@ export function problemsOf(step, findings, scope, isUnfolded) {
   const { properties } = scope.argumentsOf(step);
   const missing = missingArguments(step, scope).map((name) => argumentTitle(step.call, name, properties[name]));
   if (step.kind === "call" && step.call === "") missing.push(word("action"));
-  if (casesOf(step).some(({ when }) => when === "")) missing.push(word("condition"));
+  if (readCases(step.main).some(({ when }) => when === "")) missing.push(word("condition"));
+  if (readCases(step.main).some(({ then }) => then === "")) missing.push(word("then"));
+  if (step.onNo?.mode.startsWith("steps") && step.onNo.steps.length === 0) missing.push(word("no-steps-for", { answer: noTitle(step, scope) }));
   const filters = filtersOf(step.kind === "start" ? step.main.schedule?.on : step.main.listen?.to);
   const types = [...filters.map(({ filter }) => filter.with?.type), step.main.emit?.event?.with?.type];
   const others = { event: types.includes(""), "how-long": step.main.wait === "", list: step.main.for?.in === "", flow: step.main.run?.workflow?.name === "" };
   missing.push(...Object.entries(others).filter(([, isMissing]) => isMissing).map(([name]) => word(name)));
   const own = findings.filter((finding) => isWithin(finding, step.at) && !(isUnfolded && step.lists.some((list) => finding.pointer.startsWith(`${pointer(list.path)}/`))));
   const start = `${pointer(step.mainPath)}/with/`;
+  /** @type {Problem[]} */
   const problems = own.flatMap((finding) => {
     const argument = finding.pointer.startsWith(start) ? finding.pointer.slice(start.length).split("/")[0] : undefined;
     // Such a finding repeats that something is missing, in the words of the language.
@@ -264,30 +287,21 @@ export function problemsOf(step, findings, scope, isUnfolded) {
     const text = /must match/.test(finding.message) ? word("does-not-fit") : sentenceOf(finding).replace(`“${step.call}”: `, "");
     return [{ severity: finding.severity, argument, text: argument ? `${argumentTitle(step.call, argument, properties[argument])}: ${text}` : text }];
   });
-  problems.push(...lostResults(step, scope).map((name) => ({ severity: "warning", argument: undefined, text: word("lost-result", { name }) })));
+  problems.push(...mistakesOf(step, scope));
   return missing.length > 0 ? [{ severity: "missing", text: word("missing", { names: missing.join(", ") }) }, ...problems] : problems;
 }
 
 /**
- * The titles of results that a step reads, and that an earlier step returns but the one directly before it does not. They would be null, so
- * a rejection would count as an approval.
+ * What the gateway accepts, and what would let the flow pass over an answer or a result.
  * @param {Step} step
  * @param {Scope} scope
+ * @returns {Problem[]}
  */
-function lostResults(step, scope) {
-  const clauses = [step.task.if, ...casesOf(step).map(({ when }) => when)].flatMap((condition) => readCondition(condition) ?? []);
-  const texts = [step.main.with, step.main.with?.data, step.main.with?.values].flatMap((given) => (isObject(given) ? Object.values(given) : []));
-  const parts = texts.flatMap((value) => readParts(value) ?? []).filter((part) => typeof part !== "string");
-  const read = [...clauses, ...parts].map(({ reference }) => reference).filter((reference) => reference.startsWith("."));
-  if (read.length === 0 || !isInList(step.at) || step.at.at(-2) === "branches") return [];
-  // These pass their input on.
-  const earlier = stepsIn(scope.flow, step.at.slice(0, -1)).slice(0, Number(step.at.at(-1))).filter(({ action = "" }) => !["switch", "wait", "refuse"].includes(action));
-  const last = earlier.at(-1);
-  const isKnown = last && (scope.installation.functions.has(last.call) || scope.operation(last.call));
-  if (!isKnown || [last.task.then, last.task.output, last.main.output].some(Boolean)) return [];
-  const returned = (/** @type {Step} */ one) => scope.results(one).map(({ reference }) => reference);
-  const lost = read.filter((reference) => earlier.some((one) => returned(one).includes(reference)) && !returned(last).includes(reference));
-  return [...new Set(lost)].map((reference) => scope.referenceTitle(reference));
+export function mistakesOf(step, scope) {
+  const texts = lostResults(step, scope).map((reference) => word("lost-result", { name: scope.referenceTitle(reference) }));
+  if (isAnswerIgnored(step, scope)) texts.push(word("ignored-answer", { answer: noTitle(step, scope) }));
+  if (step.onNo && step.call === "human.task" && step.main.with?.checks === undefined) texts.push(word("no-without-checks"));
+  return texts.map((text) => ({ severity: "error", text }));
 }
 
 /**
