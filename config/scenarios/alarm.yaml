@@ -9,6 +9,19 @@ expect:
   status: completed
   output: { device: plant/turnstile-1, alarm: forced, by: 'user:gus@example.com', note: A delivery }
 ---
+scenario: The profile says what else is an alarm
+given:
+  resources: [ ../site-flows/alarm.yaml, ../three-buildings/devices.yaml, ../people.yaml ]
+  site: hq
+when:
+  - event: { type: spalla.device.humming, source: /sites/hq/devices/lock-orion, data: {} }
+  - expect: { running: 0 }
+  - event: { type: spalla.device.abduction, source: /sites/hq/devices/lock-orion, data: {}, extensions: { alarm: true } }
+  - person: { who: gus@example.com, choose: acknowledge }
+expect:
+  status: completed
+  output: { device: hq/lock-orion, alarm: abduction }
+---
 scenario: The same alarm starts nothing while it is open
 given:
   resources: [ ../site-flows, ../profiles, ../three-buildings/devices.yaml, ../people.yaml ]

@@ -47,6 +47,8 @@ impl Event {
     pub const WEBHOOK_SOURCE: &str = "webhook:";
     /// Beginning of the source of an event that the feed of a connection reported; the name of the connection follows.
     pub const CONNECTION_SOURCE: &str = "connection:";
+    /// The extension that is true in an event that the profile of its device declares as an alarm.
+    pub const ALARM: &str = "alarm";
 
     pub fn is(&self, kind: OwnEvent) -> bool {
         *self.kind == *kind.as_str()

@@ -130,6 +130,7 @@ fn alarm_of(WorkItemRow { id, to, created_at: at, title: text, data, .. }: WorkI
         at,
         text,
         alarm,
+        alarm_title: None,
         device,
         title: None,
         watched_by: None,

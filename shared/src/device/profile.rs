@@ -322,6 +322,10 @@ impl Profile {
         self.capabilities.iter().any(|capability| capability.events.get(event).is_some_and(|event| event.alarm))
     }
 
+    pub fn event_title(&self, event: &str) -> Option<&Arc<str>> {
+        self.capabilities.iter().find_map(|capability| capability.events.get(event)?.title.as_ref())
+    }
+
     /// Whether a capability declares this property.
     pub fn has_property(&self, name: &str) -> bool {
         self.capabilities.iter().any(|capability| capability.state.contains_key(name))

@@ -91,6 +91,9 @@ pub struct OpenAlarm {
     pub text: String,
     /// `alarm` in the data of the work item, such as `forced`.
     pub alarm: Option<String>,
+    /// The title of that event in the profile of the device.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub alarm_title: Option<String>,
     /// `device` in the data of the work item.
     pub device: Option<DeviceId>,
     /// Of the device; null if it is not declared.

@@ -208,6 +208,8 @@ fn row(app: &App, sight: &Sight, site: &SiteId, item: &WorkItem) -> OpenAlarm {
     let (device, watched_by) = (device_of(item), camera_of(&mesh, item));
     let named = |actor: &Actor| Titled { id: actor.to_string(), title: open_alarms::name_of(&mesh, actor).to_owned() };
     let picture = app.alarm_pictures.get(&item.id);
+    let alarm = item.data.get("alarm").and_then(|alarm| alarm.as_str());
+    let profile = device.as_ref().and_then(|id| mesh.profile(&mesh.device(id)?.profile));
     OpenAlarm {
         id: item.id.clone(),
         to: item.to.to_string(),
@@ -216,7 +218,8 @@ fn row(app: &App, sight: &Sight, site: &SiteId, item: &WorkItem) -> OpenAlarm {
         at: item.created_at.into(),
         happened_at: open_alarms::happened_at(item).map(Into::into),
         text: text.to_string(),
-        alarm: item.data.get("alarm").and_then(|alarm| alarm.as_str()).map(str::to_owned),
+        alarm: alarm.map(str::to_owned),
+        alarm_title: profile.zip(alarm).and_then(|(profile, alarm)| profile.event_title(alarm)).map(ToString::to_string),
         title: device.as_ref().and_then(|id| mesh.device_state(id)).map(|entry| entry.device.title.to_string()),
         door: device.as_ref().and_then(|id| mesh.door_with_contact(id)).map(|door| titles::door(&mesh, &door.id)),
         has_picture: picture.map_or_else(|| watched_by.is_some() && is_recent(item), |picture| !matches!(picture.get(), Some(None))),

@@ -95,7 +95,7 @@ pub(super) fn from_device(origin: &Origin, name: &str, reported: ReportedEvent, 
         subject: Some(origin.device.as_str().into()),
         time,
         data: reported.data,
-        extensions: BTreeMap::new(),
+        extensions: if alarm { [(Event::ALARM.into(), Value::Bool(true))].into() } else { BTreeMap::new() },
     };
     let old = if alarm { origin.now.since(device_time) > ALARM_HISTORICAL_AFTER_MS } else { is_not_current(device_time, origin.now) };
     NormalizedEvent { event, historical: reported.historical || old, has_device_time: reported.time.is_some(), is_alarm: alarm }

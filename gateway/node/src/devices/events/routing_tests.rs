@@ -78,6 +78,31 @@ async fn an_alarm_reaches_each_group_whatever_the_other_one_does() {
 }
 
 #[tokio::test]
+async fn the_profile_decides_which_events_reach_the_guards() {
+    for (name, is_alarm) in [("abduction", true), ("humming", false)] {
+        let site = LocalGroup::with_id(GroupId::of_site(&"hq".into()), 3, &[READER]);
+        let mesh = LocalGroup::new(3, &[READER]);
+        for group in [&mesh, &site] {
+            group.change(|state| {
+                state.semantics = spalla_shared::semantics::VERSION;
+                let events = &mut Arc::make_mut(state.profiles.get_mut("test").unwrap()).capabilities[0].events;
+                events.insert("abduction".into(), events["forced"].clone());
+            });
+            let alarm = spalla_library::find("spalla/alarm").unwrap().resource().unwrap();
+            let deploy = spalla_engine::declare::validation::deploy(&group.state().read(), vec![alarm], Actor::system()).unwrap();
+            group.propose(deploy).await.unwrap().reply.unwrap();
+        }
+        site.change(|state| state.mesh_mirror.get_or_insert_default().mirrored_index = 1);
+        let options = DeviceOptions { events_per_day: 200_000, isolation_timeout: Duration::from_secs(60) };
+        let hub = DeviceHub::new(options, Ingress::new(NODE, 3, mesh, Some(site.clone())), Vec::new());
+        let mqtt = MqttDriver::new(LoginOptions { joined: false, allow_anonymous: false }, &hub);
+
+        assert!(matches!(mqtt.publish(&reader(), &message(&format!("event/{name}"), "{}")).await, Verdict::Accept { .. }));
+        assert_eq!(site.state().read().open_work_items().count(), usize::from(is_alarm), "{name}");
+    }
+}
+
+#[tokio::test]
 async fn an_event_is_acknowledged_only_after_it_is_committed() {
     let fixture = fixture();
     let badge = message("event/presented", r#"{"id":"e1","card":"7"}"#);
