@@ -102,12 +102,29 @@ test("a fire drill releases the doors, reaches staff and guests, and names who w
   await gwen.save("fire-phone");
   assert.match(await gwen.locator(".door-row", { hasText: "Front door" }).innerText(), /Release confirmed\s+Unlocked/);
 
+  // No door has seen Nina, who is in the building all the same.
+  const desktop = nina.viewportSize();
+  await nina.setViewportSize(PHONE.viewport);
+  await nina.open("/");
+  const told = await nina.innerText("#lockdowns");
+  assert.match(told, /^Fire drill. Leave SoHo studio now./);
+  assert.ok(told.split(/\s+/).length <= 25, told);
+  await nina.save("employee-phone");
+  await nina.press("I need help");
+  await nina.shows("The roll call shows that you need help.");
+  assert.ok((await rollCall(gwen, "soho")).includes("Nina Park"));
+  await nina.open("/");
+  await nina.press("I am safe");
+  await nina.open("/");
+  await nina.shows("Do not go into SoHo studio before the all-clear.");
+  await nina.setViewportSize(desktop);
+
   await gwen.open("/muster/soho");
   for (const name of ["Omar Haddad", "Zoë O'Neill"]) await gwen.press("Safe", gwen.locator("li.person", { hasText: name }));
-  await until("both are safe", async () => (await gwen.reload(), (await gwen.innerText(".counts a[data-show='safe'] strong")) === "2"));
+  await until("all are safe", async () => (await gwen.reload(), (await gwen.innerText(".counts a[data-show='safe'] strong")) === "3"));
   await hold(gwen, gwen.getByRole("button", { name: "Finish the roll call" }));
   await until("its report is offered", async () => (await gwen.reload(), gwen.getByRole("link", { name: "CSV file" }).isVisible()));
-  assert.doesNotMatch(await giveAllClear(gwen, "All clear for re-entry?"), /Not seen/, "both were safe");
+  assert.doesNotMatch(await giveAllClear(gwen, "All clear for re-entry?"), /Not seen/, "all were safe");
   await until("the release has ended", async () => (await nina.reload(), (await nina.innerText("#lockdowns")) === ""));
   await tablet.locator("#code").waitFor();
   await office.operator.open("/audit");

@@ -162,6 +162,9 @@ pub struct Caller {
     /// The buildings that a flow with the tag `form: evacuation` evacuates, until its all-clear.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub evacuations: Vec<RunningEvacuation>,
+    /// For a person: the buildings that people must leave. Those in which the person may be come first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub fires: Vec<crate::access::muster_links::Fire>,
     /// Absent while nothing has failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outages: Option<crate::mesh::overview::Outages>,

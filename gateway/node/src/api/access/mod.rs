@@ -8,6 +8,7 @@ pub mod door_control;
 pub mod door_modes;
 mod entitlements;
 pub(super) mod fire_readiness;
+pub(super) mod fires;
 pub mod muster;
 pub mod muster_links;
 mod muster_reports;

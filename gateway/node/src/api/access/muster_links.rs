@@ -290,8 +290,11 @@ fn verify(app: &App, token: &str) -> Result<SafeLink, ApiError> {
 }
 
 fn view(app: &App, link: &SafeLink) -> Result<Data<SafeLinkView>, ApiError> {
-    // After an erasure, an answer would write the id into the records again.
-    let MusterPerson { name, mark, .. } = own_row(app, &link.site, &link.person)?.ok_or_else(invalid)?;
+    let (name, mark) = match own_row(app, &link.site, &link.person)? {
+        Some(MusterPerson { name, mark, .. }) => (name, mark),
+        // The doors do not see everybody. But after an erasure, an answer would write the id into the records again.
+        None => (app.group.state().read().person(&link.person).ok_or_else(invalid)?.name.to_string(), None),
+    };
     let title = app.group.state().read().declared_site(link.site.as_str()).map(|site| site.title.to_string());
     let building = title.filter(|title| !title.is_empty()).unwrap_or_else(|| link.site.to_string());
     let is_drill = is_drill(app, &link.site);

@@ -1,6 +1,7 @@
 //! Sessions of people: login, logout, and what the caller may do.
 
 use crate::api::access::door_modes::site_modes;
+use crate::api::access::fires;
 use crate::api::flows::pools;
 use crate::api::flows::versions;
 use crate::api::resources::organisation::brand_of;
@@ -88,6 +89,7 @@ async fn whoami(app: App, principal: Principal, _: WhoAmI) -> Result<Data<Caller
     let urgent_alarm = if open_alarms.is_empty() { None } else { crate::api::devices::alarms::most_urgent(&app, &sight) };
     let local: BTreeSet<SiteId> = app.loaded_sites();
     let open_work_items = principal.person().map(|_| open_work_items(&app, &sight));
+    let fires = principal.person().map(|person| fires::of_person(&app, person)).unwrap_or_default();
     let lockdowns_elsewhere = app.lockdowns_elsewhere().into_iter().filter(|site| own_sites.contains(Some(site))).collect();
     let sites_elsewhere = app.sites_elsewhere(|site| own_sites.contains(Some(site)));
     let state = app.group.state().read();
@@ -129,6 +131,7 @@ async fn whoami(app: App, principal: Principal, _: WhoAmI) -> Result<Data<Caller
         door_modes,
         outages,
         evacuations: evacuations(&state).into_iter().map(|(site, since)| RunningEvacuation { site, since: since.into() }).collect(),
+        fires,
         open_alarms,
         urgent_alarm,
     };
