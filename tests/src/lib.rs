@@ -2,6 +2,9 @@
 //!
 //! Gateways are black boxes: tests observe them only through the API, MQTT, log output, exit codes and files.
 
+// A dependency only for the features that it switches on.
+use spalla_test_features as _;
+
 pub mod api;
 pub mod balancer;
 pub mod baseline;

@@ -89,7 +89,7 @@ async fn the_profile_decides_which_events_reach_the_guards() {
                 events.insert("abduction".into(), events["forced"].clone());
             });
             let alarm = spalla_library::find("spalla/alarm").unwrap().resource().unwrap();
-            let deploy = spalla_engine::declare::validation::deploy(&group.state().read(), vec![alarm], Actor::system()).unwrap();
+            let deploy = spalla_engine::declare::validation::deploy(&group.state().read(), vec![alarm.clone()], Actor::system()).unwrap();
             group.propose(deploy).await.unwrap().reply.unwrap();
         }
         site.change(|state| state.mesh_mirror.get_or_insert_default().mirrored_index = 1);
