@@ -87,6 +87,9 @@ impl Interests {
             if retention_ms.is_some_and(|known| longer <= known) {
                 continue;
             }
+            if interest.filter.selects_alarms() && !event.extensions.contains_key(Event::ALARM) {
+                continue;
+            }
             let attributes = attributes.get_or_insert_with(|| event.to_value());
             if matches_statically(state, budget, &interest.filter, attributes) {
                 retention_ms = Some(longer);

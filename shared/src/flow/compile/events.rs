@@ -7,7 +7,7 @@ use super::super::plan::{
 };
 use super::Compiler;
 use super::template::{expression_part, has_expression};
-use crate::event::CHANGED;
+use crate::event::{CHANGED, Event};
 use crate::expression::Expression;
 use crate::json_pointer::join;
 use crate::suggest::nearest;
@@ -168,7 +168,7 @@ impl Compiler {
             );
             return Vec::new();
         };
-        if !fields.contains_key("type") {
+        if !fields.contains_key("type") && fields.get(Event::ALARM) != Some(&Value::Bool(true)) {
             let warning =
                 Diagnostic::warning("filter-too-broad", pointer, "the filter has no `type`, so every event of the mesh is evaluated");
             let misspelled = fields.keys().find(|name| nearest(name, ["type"]).is_some());

@@ -1,6 +1,7 @@
 //! The events that start a flow, or that a `listen` waits for.
 
 use super::FlowKey;
+use crate::event::Event;
 use crate::expression::Expression;
 use crate::value::Value;
 use std::sync::Arc;
@@ -57,6 +58,11 @@ impl EventFilter {
             AttributeMatch::Equal(Value::String(kind)) if &**name == "type" => Some(kind),
             _ => None,
         })
+    }
+
+    /// Whether its first condition is `alarm: true`, so that no other event needs to be compared with it.
+    pub fn selects_alarms(&self) -> bool {
+        matches!(self.with.first(), Some((name, AttributeMatch::Equal(Value::Bool(true)))) if &**name == Event::ALARM)
     }
 }
 
