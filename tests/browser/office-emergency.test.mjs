@@ -55,7 +55,9 @@ test("a lockdown refuses a valid pass, opens one door for responders, and is ext
   await gwen.open("/doors/lockdown?site=soho");
   await gwen.locator("#lockdown").getByRole("button", { name: "Lock down" }).click();
   assert.equal(await gwen.evaluate("document.activeElement.id"), "lockdown-reason", "without a reason, the browser's hint stays at its field");
+  await nina.open("/my-work");
   await decide(gwen, "soho", "Lock down", "A stranger in the stairwell", "1");
+  await nina.getByText("Lockdown at SoHo studio").waitFor();
   await gwen.shows("2 of 2 doors confirmed.");
   await tablet.getByText("The building is closed for now").waitFor();
   await gwen.save("lockdown");
@@ -86,7 +88,9 @@ test("a fire drill releases the doors, reaches staff and guests, and names who w
   await gwen.open("/muster/soho");
   await gwen.press("Label as a drill");
   await gwen.shows("This is a drill.");
+  await nina.open("/my-work");
   await office.devices["soho/panel"].event("fire-confirmed", { id: "drill" });
+  await nina.getByText("Leave SoHo studio now").waitFor();
   for (const person of [NINA, OMAR, ZOE]) assert.match((await office.mailbox.read(person, /^Drill: Fire alarm/)).text, /SoHo studio/);
   await tablet.getByText("Fire alarm: leave the building now").waitFor();
   assert.deepEqual(await rollCall(gwen, "soho"), ["Omar Haddad", "Zoë O'Neill"]);

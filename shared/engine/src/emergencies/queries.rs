@@ -93,7 +93,13 @@ impl State {
 
     /// Whether the whole building is locked down, and not only an area.
     pub fn has_building_lockdown(&self, site: &SiteId) -> bool {
-        self.door_modes.orders.iter().any(|order| order.site == *site && order.mode == DoorMode::LockedDown && order.area.is_none())
+        self.areas_locked_down(site).any(|area| area.is_none())
+    }
+
+    /// `None` is the whole building.
+    pub fn areas_locked_down<'a>(&'a self, site: &'a SiteId) -> impl Iterator<Item = Option<&'a str>> {
+        let orders = self.door_modes.orders.iter().filter(move |order| order.site == *site && order.mode == DoorMode::LockedDown);
+        orders.map(|order| order.area.as_deref())
     }
 }
 

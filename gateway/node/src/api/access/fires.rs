@@ -8,13 +8,17 @@ use spalla_engine::emergencies::evacuation::evacuations;
 use spalla_shared::id::{GroupId, PersonId, SiteId};
 use std::collections::BTreeSet;
 
-/// Also of buildings in which the person has no role: they may be there all the same.
-pub(crate) fn of_person(app: &App, person: &PersonId) -> Vec<Fire> {
+pub(crate) fn buildings(app: &App) -> BTreeSet<SiteId> {
     let mut sites: BTreeSet<SiteId> = evacuations(&app.group.state().read()).into_keys().collect();
     for group in app.local_groups() {
         sites.extend(group.id().site().filter(|site| group.state().read().has_fire_release(site)));
     }
-    let mut fires: Vec<Fire> = sites.into_iter().map(|site| fire(app, site, person)).collect();
+    sites
+}
+
+/// Also of buildings in which the person has no role: they may be there all the same.
+pub(crate) fn of_person(app: &App, person: &PersonId) -> Vec<Fire> {
+    let mut fires: Vec<Fire> = buildings(app).into_iter().map(|site| fire(app, site, person)).collect();
     fires.sort_by_key(|fire| (fire.state.is_none(), fire.site != app.config.site));
     fires
 }

@@ -1,6 +1,7 @@
 //! The change stream: one per page of the web interface. It reports what changed, so that the page reads again only what it shows.
 
 use super::live_feed::{FeedEvent, LogPositions, Subscription};
+use crate::api::access::fires;
 use crate::api::{App, Routes, streams};
 use crate::auth::Principal;
 use axum::http::HeaderMap;
@@ -34,15 +35,8 @@ async fn stream(app: App, (principal, headers): (Principal, HeaderMap), StreamCh
     })?;
     let mut beat = tokio::time::interval(BEAT_INTERVAL);
     beat.set_missed_tick_behavior(MissedTickBehavior::Skip);
-    let mut follower = Follower {
-        app: app.clone(),
-        feed,
-        beat,
-        seen: BTreeMap::new(),
-        pending: VecDeque::new(),
-        outages: None,
-        lockdowns_elsewhere: Vec::new(),
-    };
+    let mut follower =
+        Follower { app: app.clone(), feed, beat, seen: BTreeMap::new(), pending: VecDeque::new(), warnings: Warnings::default() };
     follower.start_after(last.or(query.after));
     let changes = futures::stream::unfold(follower, |mut follower| async move {
         let change = follower.next().await?;
@@ -57,7 +51,7 @@ enum Change {
     Topics(Vec<(Option<SiteId>, Topic)>),
     Feed(Arc<FeedEvent>),
     Beat(BeatEvent),
-    /// `outages` or `lockdowns_elsewhere` of `/whoami` may be different now.
+    /// The [`Warnings`] are different now.
     Outages,
 }
 
@@ -109,8 +103,33 @@ struct Follower {
     seen: BTreeMap<GroupId, u64>,
     pending: VecDeque<Change>,
     /// At the last beat.
+    warnings: Warnings,
+}
+
+/// What `/whoami` puts at the top of every page, whatever the roles of its reader.
+#[derive(Default, PartialEq)]
+struct Warnings {
     outages: Option<Outages>,
+    fires: BTreeSet<SiteId>,
+    /// The building, and the area unless it is the whole one.
+    lockdowns: Vec<(SiteId, Option<String>)>,
     lockdowns_elsewhere: Vec<SiteId>,
+}
+
+impl Warnings {
+    fn of(app: &App) -> Self {
+        let mut lockdowns = Vec::new();
+        for group in app.local_groups() {
+            let Some(site) = group.id().site() else { continue };
+            lockdowns.extend(group.state().read().areas_locked_down(&site).map(|area| (site.clone(), area.map(str::to_owned))));
+        }
+        Self {
+            outages: super::outages::of(app, &Sites::All),
+            fires: fires::buildings(app),
+            lockdowns,
+            lockdowns_elsewhere: app.lockdowns_elsewhere(),
+        }
+    }
 }
 
 impl Follower {
@@ -136,7 +155,7 @@ impl Follower {
             }
             tokio::select! {
                 _ = self.beat.tick() => {
-                    self.report_outages();
+                    self.report_warnings();
                     return Some(Change::Beat(self.beat_event()));
                 }
                 changed = self.feed.log.changed() => {
@@ -162,11 +181,10 @@ impl Follower {
         self.pending.push_back(Change::Topics(topics));
     }
 
-    fn report_outages(&mut self) {
-        let outages = super::outages::of(&self.app, &Sites::All);
-        let lockdowns = self.app.lockdowns_elsewhere();
-        if outages != self.outages || lockdowns != self.lockdowns_elsewhere {
-            (self.outages, self.lockdowns_elsewhere) = (outages, lockdowns);
+    fn report_warnings(&mut self) {
+        let warnings = Warnings::of(&self.app);
+        if warnings != self.warnings {
+            self.warnings = warnings;
             self.pending.push_back(Change::Outages);
         }
     }
