@@ -156,6 +156,11 @@ test("a sales representative gets in only with papers that have not expired", as
   await gus.getByText("its visitor cannot come in").waitFor();
   await gus.save("second-try");
   await send(gus, "Reject");
+  await walkIn("Sales call", { name: "Uma Untold", host: "Nora Diaz" });
+  await rita.getByText("is missing or has expired").waitFor();
+  await walkIn("Ordinary visit", { name: "Uma Untold", host: "Rita Ortiz" });
+  await openWork(gus, "Security check: can Uma Untold");
+  await send(gus, "Reject");
 
   await rita.open(entry);
   await rita.getByText(/^(Correct|Change)/).first().click();
@@ -198,6 +203,6 @@ test("a group of 30 is checked in, admitted and signed out at once, and the figu
   await rita.selectOption("#by", "kind");
   await Promise.all([rita.waitForEvent("load"), rita.locator("#groups button").click()]);
   const counts = await rita.locator("#groups tbody tr").evaluateAll((rows) => rows.map((row) => [row.cells[0].innerText, row.cells[1].innerText.trim()]));
-  assert.deepEqual(counts, [["Empty", "31"], ["A patient on ward 3", "4"], ["Sales call", "1"]]);
+  assert.deepEqual(counts, [["Empty", "32"], ["A patient on ward 3", "4"], ["Sales call", "1"]]);
   await rita.save("figures");
 });

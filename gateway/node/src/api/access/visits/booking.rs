@@ -17,6 +17,7 @@ use spalla_engine::core::local_time;
 use spalla_engine::core::permission::Place;
 use spalla_engine::state::journey::{Car, Proof, Terms, VisitAction, VisitKind};
 use spalla_engine::state::visit::{Booking, Visit, VisitState};
+use spalla_engine::visits::conditions::Obstacle;
 use spalla_engine::visits::{entry, hours, recognition};
 use spalla_engine::{Accepted, Command};
 use spalla_shared::flow::plan::{Plan, Scope};
@@ -41,7 +42,13 @@ async fn create(app: App, principal: Principal, CreateVisit { body: new }: Creat
     let response = if !reception.has_journeys() {
         start_flow(&app, &reception, &id, &booking, &principal).await?
     } else if new.check_in {
-        walk_in(&app, id, booking, (Proof::Staff, new.id_checked), by).await?
+        let checked_in = walk_in(&app, id.clone(), booking.clone(), (Proof::Staff, new.id_checked), by.clone()).await;
+        if checked_in.as_ref().is_err_and(|refusal| Obstacle::of_message(&refusal.message) == Some(Obstacle::Papers)) {
+            // As an expected visit, it waits for the papers, and security learns of a second try. This fails if there is one already.
+            let id = derived_id(&format!("{id} papers"));
+            _ = proposals::invite(&app, &site, VisitCommand::Invite { id, booking, repeats: Vec::new(), by }).await;
+        }
+        checked_in?
     } else {
         let repeats = repeats.into_iter().map(|(from, until)| (derived_id(&format!("{id} {from}")), from, until)).collect();
         let invited = proposals::invite(&app, &site, VisitCommand::Invite { id, booking, repeats, by }).await;
