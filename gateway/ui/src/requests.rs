@@ -41,7 +41,7 @@ async fn list(client: Client, Query(ListQuery { after }): Query<ListQuery>) -> R
     let permissions = client.me().await?.permissions;
     // Input that no form can ask for is typed as YAML. Staff who can start every flow are not offered that here.
     let offers_all = ![Verb::View, Verb::Start].iter().all(|verb| permissions.contains(verb)) || permissions.contains(&Verb::Flows);
-    let offered = all_forms(&client).await?.into_iter().filter(|form| offers_all || has_fields(form));
+    let offered = all_forms(&client).await?.into_iter().filter(|form| offers_all || form.input.is_none() || has_fields(form));
     let offered: Vec<Value> = offered.map(|form| json!({ "has_fields": has_fields(&form), "form": form })).collect();
     client.page("pages/requests.html", json!({ "requests": requests, "offered": offered })).await
 }
