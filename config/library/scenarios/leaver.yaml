@@ -10,7 +10,7 @@ when:
   - wait: PT2H
   - event: { type: spalla.device.presented, source: /sites/hq/devices/qr-turnstile-1, data: { card: '8165538' } }
   - person: { who: hana@example.com, task: endLogin, complete: {} }
-  - person: { who: max@example.com, checks: [ ok, ok, not-applicable ] }
+  - person: { who: max@example.com, checks: [ ok, ok, not-applicable ], comment: Had none }
 expect:
   status: completed
   deviceCommands: [ hq/turnstile-1 open ]

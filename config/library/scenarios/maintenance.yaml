@@ -78,7 +78,7 @@ given:
 when:
   - event: { type: spalla.telemetry.vibration, source: /sites/plant/devices/pump-1, data: { device: plant/pump-1, value: 9.5 } }
   - wait: PT10M
-  - person: { who: emil@example.com, checks: [ ok, not-ok, not-applicable ], complete: { result: needs a part, part: Bearing 6204 } }
+  - person: { who: emil@example.com, checks: [ ok, not-ok, not-applicable ], comment: Does not run, complete: { result: needs a part, part: Bearing 6204 } }
   - person: { who: sam@example.com, complete: {} }
 expect:
   at: [ repair ]

@@ -17,7 +17,7 @@ use spalla_api::flows::requests::{RequestRow, ShowMilestones};
 use spalla_api::flows::work_items::{
     CompleteWorkItem, ListWorkItems, ShowWorkItem, WorkItemCheck, WorkItemCompletion, WorkItemQuery, WorkItemResponse, WorkItemRow,
 };
-use spalla_api::registers::entries::{EntryRow, ShowEntry};
+use spalla_api::registers::entries::{EntryDetails, ShowEntry};
 use spalla_api::resources::pending_changes::{ListPendingChanges, PendingChangeRow};
 use spalla_shared::field::{Field, FieldType};
 use spalla_shared::id::WorkItemId;
@@ -99,12 +99,12 @@ async fn request(client: &Client, item: &WorkItemRow) -> Option<RequestRow> {
 }
 
 /// The entry that it is about, if the caller may see that. An entry has the id of its instance.
-async fn entry(client: &Client, item: &WorkItemRow) -> Option<EntryRow> {
+async fn entry(client: &Client, item: &WorkItemRow) -> Option<EntryDetails> {
     let id = item.data["entry"].as_str().or(item.instance.as_ref().map(|id| id.as_str()))?;
     if !client.me().await.ok()?.has_registers {
         return None;
     }
-    Some(client.call_optional(ShowEntry { id: id.into() }).await.ok()?.data.entry)
+    Some(client.call_optional(ShowEntry { id: id.into() }).await.ok()?.data)
 }
 
 /// Of an alarm, or a door that someone has to look after.

@@ -143,6 +143,40 @@ async fn a_stopped_entry_is_corrected_and_tried_again(sven: &Browser, mia: &Brow
 }
 
 #[tokio::test]
+async fn whoever_decides_about_an_entry_or_reads_it_sees_what_it_rests_on() {
+    let flow = "
+document: { dsl: '1.0.3', namespace: it, name: repair, version: '1.0.0', metadata: { spalla/register: repair, spalla/scope: site } }
+do:
+  - ask: { call: human.approval, with: { to: 'role:host', question: Repair it }, metadata: { spalla/milestone: Approval } }
+  - check: { call: human.task, with: { to: 'role:stores', title: Check it, checks: [ Earthed ] }, metadata: { spalla/milestone: Check } }
+";
+    let register = PROCESS.split("---").next().expect("a register");
+    let mesh = Mesh::start(PROGRAM, &["hq"]).await;
+    let api = &mesh.nodes[0].api;
+    api.declare(&[PEOPLE, register, flow].join("---")).await;
+    let [sven, anna] = [Browser::log_in(api, "sven").await, Browser::log_in(api, "anna").await];
+    let entry = add(&sven, &[("field.serial", "S-1"), ("field.weight", "900"), ("field.note", "Rattles")]).await;
+    assert!(between(&sven.page(&format!("{entry}/pass")).await, "banner warn">", "</p>").contains("Approval"));
+    let open_work = async || {
+        let id = until("it is asked", async || Some(api.get("/work-items").await.data()[0]["id"].as_str()?.to_owned())).await;
+        format!("/my-work/{id}")
+    };
+
+    let approval = open_work().await;
+    assert!(anna.page(&approval).await.contains("900 kg"), "she is no viewer of the register");
+    anna.submit(&approval, &approval, &[("choice", "approve")]).await;
+    shows(&sven, "/my-work", "Check it").await;
+    let task = open_work().await;
+    assert!(sven.submit(&task, &task, &[("check.0", "not-applicable")]).await.text.contains("why in the comment"));
+    sven.submit(&task, &task, &[("check.0", "not-applicable"), ("comment", "Has a battery")]).await;
+    let page = shows(&sven, &entry, "Has a battery").await;
+    assert!(between(&page, "Not applicable", "</li>").contains("Earthed") && !page.contains("Not OK"), "{page}");
+
+    api.declare(&register.replace("  - { name: note }\n", "").replace(", note ]", " ]")).await;
+    assert!(between(&shows(&sven, &entry, "Note (removed field)").await, "(removed field)", "</dd>").contains("Rattles"));
+}
+
+#[tokio::test]
 async fn a_list_is_set_up_with_a_form_and_filled_from_a_file() {
     let mesh = Mesh::start(PROGRAM, &["hq"]).await;
     let api = &mesh.nodes[0].api;

@@ -183,7 +183,7 @@ pub struct StageStay {
 pub struct EntryChangeRow {
     pub at: Time,
     pub by: String,
-    /// As in the request, or `comment` or `not-ok` for the answer to a work item.
+    /// As in the request, or `comment`, `not-ok` or `not-applicable` for the answer to a work item.
     pub action: String,
     pub reason: String,
     pub stage: Option<String>,
@@ -191,7 +191,7 @@ pub struct EntryChangeRow {
     pub findings: Vec<EntryFinding>,
 }
 
-/// A check that is not ok.
+/// A check that is not ok, or not applicable.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct EntryFinding {
     pub text: String,

@@ -94,8 +94,11 @@ pub fn fold(form: &mut Value) {
 /// The text for what the rows get wrong in the terms of the form. The API checks the rest.
 pub fn mistake(form: &Value) -> Option<&'static str> {
     let rows = form["fields"].as_array().filter(|rows| !rows.is_empty())?;
-    let lacks_details =
-        |row: &Value| matches!(row["type"].as_str(), Some("choice" | "rows" | "entry")) && parts(&row["details"]).is_empty();
+    let lacks_details = |row: &Value| match (row["type"].as_str(), &parts(&row["details"])[..]) {
+        (Some("choice" | "rows"), [only]) => only.contains(','),
+        (Some("choice" | "rows" | "entry"), parts) => parts.is_empty(),
+        _ => false,
+    };
     let has_no_use = |row: &Value| DETAILS.iter().all(|(kind, _)| row["type"] != *kind) && !parts(&row["details"]).is_empty();
     if rows.iter().filter(|row| row["is_key"] == true).count() > 1 {
         Some("form-why-one-key")

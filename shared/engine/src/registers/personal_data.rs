@@ -30,7 +30,9 @@ pub(crate) fn erase_open(state: &mut State, erasure: &Erasure) {
 
 /// If a personal field names the person, all personal fields are about them, and are emptied. Elsewhere they get the pseudonym.
 pub fn erase(register: Option<&Register>, entry: &mut RegisterEntry, erasure: &Erasure) {
-    let personal: Vec<&Field> = register.iter().flat_map(|register| &register.fields).filter(|field| field.personal).collect();
+    let removed = register.map(|register| removed_fields(register, entry)).unwrap_or_default();
+    let declared = register.iter().flat_map(|register| &register.fields);
+    let personal: Vec<&Field> = declared.filter(|field| field.personal).chain(&removed).collect();
     if personal.iter().any(|field| entry.value(&field.name).as_str().is_some_and(|text| erasure.is_person(text))) {
         for field in &personal {
             let is_key = register.is_some_and(|register| register.key == field.name);
@@ -54,6 +56,12 @@ pub fn erase(register: Option<&Register>, entry: &mut RegisterEntry, erasure: &E
         Some(register) => values::describe(register, entry, &Locale::plain()),
         None => entry.search = "".into(),
     }
+}
+
+/// Their values stay in the entry. Nothing says any more whether they are personal, so they count as that.
+fn removed_fields(register: &Register, entry: &RegisterEntry) -> Vec<Field> {
+    let names = entry.values.as_object().into_iter().flat_map(|values| values.keys());
+    names.filter(|name| register.field(name).is_none()).map(|name| Field { name: (&**name).into(), ..Field::default() }).collect()
 }
 
 /// At the end of its retention.

@@ -1,4 +1,4 @@
-//! Puts on an entry what people report beside the values: their comments, and the checks that are not ok.
+//! Puts on an entry what people report beside the values: their comments, and the checks that are not ok or not applicable.
 
 use super::{entries, stages};
 use crate::core::context::ApplyContext;
@@ -40,4 +40,20 @@ pub(crate) fn add(
         _ = entries::save(context, &id, &stages::answers_for_fields(&register, answers), by);
     }
     entries::append_change(context, &id, remark);
+}
+
+/// Before the comment, which gives their reason.
+pub(crate) fn add_skipped(context: &mut ApplyContext, owner: &Owner, by: &Actor, checks: Vec<Finding>) {
+    let entry = owner.instance().filter(|_| !checks.is_empty()).and_then(|instance| context.state.entry_of_instance(instance));
+    let Some((id, entry)) = entry else { return };
+    let remark = EntryChange {
+        at: context.time_of_day(),
+        by: by.clone(),
+        action: "not-applicable".into(),
+        reason: Arc::default(),
+        stage: entry.current_stay().map(|stay| stay.stage.clone()),
+        values: Vec::new(),
+        findings: checks,
+    };
+    entries::append_change(context, &id.clone(), remark);
 }

@@ -181,14 +181,16 @@ fn checks_and_fields_are_data_for_the_flow_and_the_record() {
         (r#"{"warmth":7}"#, r#"["ok","fine"]"#, "“No pests” has no answer"),
         (r#"{"warmth":7}"#, r#"["not-ok","ok"]"#, "needs a photo"),
         (r#"{"warmth":7}"#, r#"[{"answer":"not-ok","photo":"x"},"ok"]"#, "not an uploaded file"),
+        (r#"{"warmth":7}"#, r#"["ok","not-applicable"]"#, "say why"),
         (r#"{"warmth":"warm"}"#, r#"["ok","ok"]"#, "warmth"),
         ("{}", r#"["ok","ok"]"#, "required"),
     ] {
         let refusal = complete(&mut harness, "anna", answers, checks).unwrap_err();
         assert!(refusal.starts_with("invalid") && refusal.contains(why), "{refusal}");
     }
-    complete(&mut harness, "anna", r#"{"warmth":"7.25 °C"}"#, &format!(r#"[{{"answer":"not-ok","photo":{PHOTO}}},"not-applicable"]"#))
-        .unwrap();
+    let checks = json(&format!(r#"[{{"answer":"not-ok","photo":{PHOTO}}},"not-applicable"]"#));
+    let answer = Answer { answers: json(r#"{"warmth":"7.25 °C"}"#), checks, comment: Some("Empty".into()), ..Answer::default() };
+    act(&mut harness, "anna", answer.into()).unwrap();
     assert_eq!(["ok", "notOk", "answers"].map(|key| output(&harness, &id, key)), ["false", r#"["Seal intact"]"#, r#"{"warmth":7.25}"#]);
     let lines = format!(r#"[{{"answer":"not-ok","photo":{PHOTO},"text":"Seal intact"}},{{"answer":"not-applicable","text":"No pests"}}]"#);
     assert_eq!(["checks", "labels"].map(|key| recorded(&harness, key)), [&*lines, r#"{"warmth":"Temperature (°C)"}"#]);

@@ -201,6 +201,7 @@ fn complete(context: &mut ApplyContext, id: &WorkItemId, (by, via): (&Actor, Via
     ];
     let record = WorkItemData { answers: Some(filled.answers.clone()), comment: Some(comment), ..WorkItemData::default() };
     record_completion(context, &item, (by, via), filled, record);
+    remarks::add_skipped(context, &item.owner, by, filled.skipped());
     remarks::add(context, &item.owner, by, remark.as_ref(), filled.findings(), &filled.answers);
     trace::record_answer(context, &item.owner, by, "done", via.field());
     let not_ok = filled.not_ok();

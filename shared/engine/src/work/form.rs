@@ -12,7 +12,8 @@ use spalla_shared::value::Value;
 use std::sync::Arc;
 
 const NOT_OK: &str = "not-ok";
-const ANSWERS: [&str; 3] = ["ok", NOT_OK, "not-applicable"];
+const NOT_APPLICABLE: &str = "not-applicable";
+const ANSWERS: [&str; 3] = ["ok", NOT_OK, NOT_APPLICABLE];
 /// In the record of a `checklist` that was completed without an answer for each line, as programs may do.
 const UNANSWERED: &str = "unanswered";
 /// Whoever rejects need not fill in the form.
@@ -49,7 +50,12 @@ pub(super) fn fill(rules: Rules, item: &WorkItem, answer: &Answer) -> Result<Fil
         }
         _ => parse_fields(&asked_fields(item, answer.choice.as_deref()), &answer.answers),
     };
-    Ok(Filled { answers: answers.map_err(invalid)?, lines: read_lines(item, &answer.checks).map_err(invalid)? })
+    let filled = Filled { answers: answers.map_err(invalid)?, lines: read_lines(item, &answer.checks).map_err(invalid)? };
+    let has_comment = answer.comment.as_ref().is_some_and(|comment| !comment.trim().is_empty());
+    match filled.skipped().first() {
+        Some(Finding { text, .. }) if !has_comment => Err(invalid(format!("“{text}” is not applicable; say why in the comment"))),
+        _ => Ok(filled),
+    }
 }
 
 impl Filled {
@@ -59,8 +65,17 @@ impl Filled {
     }
 
     pub fn findings(&self) -> Vec<Finding> {
-        let not_ok = self.lines.iter().filter(|line| line.answer == NOT_OK);
-        not_ok.map(|line| Finding { text: line.text.clone(), photo: line.photo.clone() }).collect()
+        self.lines_with(NOT_OK)
+    }
+
+    /// The lines that are not applicable.
+    pub fn skipped(&self) -> Vec<Finding> {
+        self.lines_with(NOT_APPLICABLE)
+    }
+
+    fn lines_with(&self, answer: &str) -> Vec<Finding> {
+        let lines = self.lines.iter().filter(|line| line.answer == answer);
+        lines.map(|line| Finding { text: line.text.clone(), photo: line.photo.clone() }).collect()
     }
 
     /// The keys about `checks` in the output of a task.

@@ -92,8 +92,12 @@ async fn show(app: App, principal: Principal, ShowWorkItem { id }: ShowWorkItem)
     let sight = Sight::of(&app, &principal);
     let found = app.local_groups().into_iter().find_map(|group| {
         let state = group.state().read();
-        let item = state.open_work_item(&id).filter(|item| sight.sees_work_item(&state, item))?.clone();
-        Some((group.id().clone(), state.building_of_work_item(&item), item))
+        let mut item = state.open_work_item(&id).filter(|item| sight.sees_work_item(&state, item))?.clone();
+        let site = state.building_of_work_item(&item);
+        if item.form.show.is_empty() && sight.is_asked(&state, &item, site.as_ref()) {
+            item.form.show = approved_values(&state, &item);
+        }
+        Some((group.id().clone(), site, item))
     });
     if found.is_none() {
         require_known(&app, &id, |site| own_sites(&app, &principal).contains(Some(site))).await?;
@@ -111,6 +115,16 @@ async fn show(app: App, principal: Principal, ShowWorkItem { id }: ShowWorkItem)
     drop(mesh);
     let visit = instance.and_then(|instance| visits::for_question(&app, &instance));
     Ok(WorkItemResponse { data, visit, watch_list, change, may_answer, freshness: app.group.state_freshness() })
+}
+
+/// An approval that names no fields is about all values of its entry, so whoever is asked sees them. Files stay on the page of the entry.
+fn approved_values(state: &State, item: &WorkItem) -> Vec<FormField> {
+    let instance = item.owner.instance().filter(|_| matches!(item.kind, WorkItemKind::Approval { .. }));
+    let Some((_, entry)) = instance.and_then(|instance| state.entry_of_instance(instance)) else { return Vec::new() };
+    let fields = state.declared_registers().get(&entry.register).into_iter().flat_map(|register| &register.fields);
+    let is_file = |field: &Field| matches!(field.kind, FieldType::Photo | FieldType::Signature | FieldType::File);
+    let shown = fields.filter(|field| !is_file(field) && !entry.value(&field.name).is_null());
+    shown.map(|field| FormField { field: field.clone(), value: entry.value(&field.name).clone() }).collect()
 }
 
 /// What has a due time comes before everything else.

@@ -33,6 +33,7 @@ impl Rows {
             filled.map(|field| (field.name.to_string(), self.text(field, entry.value(&field.name), site))).collect();
         let values = serde_json::Value::from(&entry.values);
         let stay = entry.current_stay();
+        let not_ok = entry.changes.iter().filter(|change| &*change.action == "not-ok");
         EntryRow {
             id: id.to_string(),
             register: entry.register.to_string(),
@@ -45,7 +46,7 @@ impl Rows {
             stage_since: stay.map(|stay| stay.entered_at.into()),
             due: entry.next_due().map(Into::into),
             is_late: if entry.closed.is_some() { entry.has_missed_a_target(self.now) } else { entry.is_late(self.now) },
-            not_ok: entry.changes.iter().flat_map(|change| &change.findings).map(|finding| finding.text.to_string()).collect(),
+            not_ok: not_ok.flat_map(|change| &change.findings).map(|finding| finding.text.to_string()).collect(),
             stopped: stopped.as_deref().map(str::to_owned),
             opened_at: entry.opened_at.into(),
             closed_at: entry.closed_at().map(Into::into),

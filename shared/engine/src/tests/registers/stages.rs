@@ -173,7 +173,13 @@ fn the_audit_trail_has_old_and_new_values_unless_they_are_personal() {
 
     let mut erasure = Erasure::empty("erased-1", "salt", yard.at);
     erasure.add_text("Ada King");
-    crate::registers::personal_data::erase_open(&mut yard.state, &erasure);
-    let entry = serde_json::to_string(&yard.entry(&id)).unwrap();
-    assert!(entry.contains("P2") && !entry.lower_case().contains("ada"), "{entry}");
+    let mut without_field = yard.state.clone();
+    for register in without_field.registers.values_mut() {
+        std::sync::Arc::make_mut(register).fields.retain(|field| &*field.name != "driver");
+    }
+    for mut state in [yard.state.clone(), without_field] {
+        crate::registers::personal_data::erase_open(&mut state, &erasure);
+        let entry = serde_json::to_string(&state.entries.by_id[&id]).unwrap();
+        assert!(entry.contains("P2") && !entry.lower_case().contains("ada"), "{entry}");
+    }
 }
