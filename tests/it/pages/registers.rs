@@ -156,7 +156,7 @@ do:
     api.declare(&[PEOPLE, register, flow].join("---")).await;
     let [sven, anna] = [Browser::log_in(api, "sven").await, Browser::log_in(api, "anna").await];
     let entry = add(&sven, &[("field.serial", "S-1"), ("field.weight", "900"), ("field.note", "Rattles")]).await;
-    assert!(between(&sven.page(&format!("{entry}/pass")).await, "banner warn">", "</p>").contains("Approval"));
+    assert!(between(&sven.page(&format!("{entry}/pass")).await, "banner warn", "</p>").contains("Approval"));
     let open_work = async || {
         let id = until("it is asked", async || Some(api.get("/work-items").await.data()[0]["id"].as_str()?.to_owned())).await;
         format!("/my-work/{id}")
