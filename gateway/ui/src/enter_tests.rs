@@ -4,8 +4,8 @@ use super::assets;
 
 /// Parts of the addresses of forms whose only button decides something that cannot be taken back, or that acts on doors.
 const DECIDING: [&str; 6] = ["/alarms/", "/doors/", "/devices/proposals/", "/lockdowns", "/rollouts", "/flows/start"];
-/// Forms whose first button only sends what was typed; the other one asks for reception, or shows the rooms of another building.
-const EXCEPTIONS: [&str; 2] = ["pages/kiosk.html", "pages/visit_new.html"];
+/// Forms whose first button only sends what was typed; the other one asks for reception, shows the rooms of another building, or empties it.
+const EXCEPTIONS: [&str; 3] = ["pages/kiosk.html", "pages/visit_new.html", "parts/formula.html"];
 
 #[test]
 fn enter_in_a_text_field_never_decides() {

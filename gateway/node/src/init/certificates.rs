@@ -37,7 +37,8 @@ impl CertificateAuthority {
         // It signs no intermediate authorities.
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-        let key = KeyPair::generate()?;
+        // Secrets are sealed to this key, which works only with P-256.
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
         let pem = params.self_signed(&key)?.pem();
         Ok(Self { pem, issuer: Issuer::new(params, key) })
     }
@@ -81,7 +82,7 @@ impl CertificateAuthority {
         hosts.extend(["localhost".into(), "127.0.0.1".into()]);
         hosts.sort();
         hosts.dedup();
-        let key = KeyPair::generate()?;
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
         Ok((self.sign(name, hosts, purposes, &key)?, key.serialize_pem()))
     }
 

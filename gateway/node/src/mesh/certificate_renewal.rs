@@ -51,7 +51,7 @@ pub struct CertificateNames {
 impl CertificateRequest {
     /// Returns the request and the new key (PEM), which never leaves the gateway.
     pub fn create(certificate: &str, key: &str) -> Result<(Self, String), RenewalError> {
-        let (current, new) = (KeyPair::from_pem(key)?, KeyPair::generate()?);
+        let (current, new) = (KeyPair::from_pem(key)?, KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?);
         let issuer = Issuer::new(CertificateParams::new(Vec::new())?, current);
         let proof = CertificateParams::new(Vec::new())?.signed_by(&new, &issuer)?.pem();
         Ok((Self { certificate: certificate.to_owned(), proof }, new.serialize_pem()))
@@ -89,7 +89,7 @@ pub fn approve(authorities: &str, issuer: &Issuer<'_, KeyPair>) -> Result<String
     let mut params = CertificateParams::new(Vec::new())?;
     params.distinguished_name = DistinguishedName::new();
     params.distinguished_name.push(DnType::CommonName, approval_name(authorities));
-    Ok(params.signed_by(&KeyPair::generate()?, issuer)?.pem())
+    Ok(params.signed_by(&KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?, issuer)?.pem())
 }
 
 /// Whether one of the `trusted` authorities has approved `authorities`.
