@@ -67,7 +67,7 @@ pub fn start(environment: &Arc<Environment>, visitors: &Arc<Visitors>, opened: &
     tasks.spawn(begin_work(environment.clone()));
     let visitors = visitors.clone();
     tasks.spawn(async move {
-        for number in 0_u64.. {
+        for number in 0..=u64::MAX {
             // Every third one was invited in the calendar.
             if number.is_multiple_of(3) {
                 tokio::spawn(visitors.clone().booked_visit(STAY));

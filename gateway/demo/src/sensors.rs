@@ -13,7 +13,7 @@ const WARM_PERIOD_LEN: u64 = 3;
 /// Publishes readings until the task is aborted.
 pub async fn run(environment: Arc<Environment>) {
     let sensors: Vec<_> = environment.devices.values().filter(|device| device.id.name().starts_with("temperature")).cloned().collect();
-    for tick in 0u64.. {
+    for tick in 0..=u64::MAX {
         for (index, sensor) in sensors.iter().enumerate() {
             let phase = tick + 10 * index as u64;
             let warm = index == 0 && phase % WARM_PERIOD_INTERVAL >= WARM_PERIOD_INTERVAL - WARM_PERIOD_LEN;

@@ -350,7 +350,7 @@ async fn change(client: Client, Path(id): Path<String>, Form(form): Form<VisitFo
         }
         Err(refusal) => {
             let refused = VisitRefusal::of(refusal)?;
-            change_page(&client, &id, Some(form).filter(|_| refused.field != "revision"), Some(refused)).await
+            change_page(&client, &id, (refused.field != "revision").then_some(form), Some(refused)).await
         }
     }
 }
@@ -380,7 +380,7 @@ async fn edit(client: Client, Path(id): Path<String>, Form(form): Form<VisitForm
         }
         Err(refusal) => {
             let refused = VisitRefusal::of(refusal)?;
-            edit_page(&client, &id, Some(form).filter(|_| refused.field != "revision"), Some(refused)).await
+            edit_page(&client, &id, (refused.field != "revision").then_some(form), Some(refused)).await
         }
     }
 }

@@ -121,10 +121,10 @@ fn facts(Draft { language, about, visit, dates, .. }: &Draft) -> Vec<(String, St
     };
     let space = visit.space.clone().or_else(|| visit.no_space.then(|| words(language, "guest-no-space", &[])));
     let all = [
-        ("visitor-name", Some(visit.name.clone()).filter(|_| is_for_staff || *about == "pass")),
+        ("visitor-name", (is_for_staff || *about == "pass").then(|| visit.name.clone())),
         ("visitor-company", visit.company.clone().filter(|_| is_for_staff)),
         ("visit-host", visit.host.clone()),
-        ("visit-when", Some(format!("{period} ({zone})")).filter(|_| visit.kind != "delivery")),
+        ("visit-when", (visit.kind != "delivery").then(|| format!("{period} ({zone})"))),
         ("visit-dates", Some(days)),
         ("visit-building", Some(place)),
         ("visit-room", visit.room.clone().filter(|_| has_details)),

@@ -114,7 +114,7 @@ impl Users {
         for request in ["start a flow", "list instances", "list devices"] {
             let (api, phase, times) = (api.clone(), users.phase.clone(), users.times.clone());
             users.tasks.spawn(async move {
-                for number in instances.. {
+                for number in instances..=u64::MAX {
                     let began = Instant::now();
                     let limit = Some(50);
                     let succeeded = match request {

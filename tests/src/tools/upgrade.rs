@@ -148,8 +148,8 @@ pub async fn upgrade_mesh(mesh: &mut Mesh, newer: &Path) -> Result<()> {
 async fn upgrade_one_by_one(mesh: &mut Mesh, newer: &Path, instances: &mut Vec<String>) -> Result<()> {
     let entrances = declare_reception(mesh).await;
     let mut visits = Vec::new();
-    for index in 0..SITES.len() {
-        visits.push((index, check_in(&mesh.nodes[index].api, visits.len()).await));
+    for (index, node) in mesh.nodes[..SITES.len()].iter().enumerate() {
+        visits.push((index, check_in(&node.api, visits.len()).await));
     }
     for (upgraded, site) in SITES.iter().enumerate() {
         ensure!(mesh.nodes[upgraded].stop().await.success(), "the older gateway of {site} did not stop cleanly");

@@ -285,7 +285,7 @@ fn events(connection: &mut Connection, operator: String, filter: &EventFilter) -
     let events: Vec<StoredEvent> = connection.query(&sql, &values)?.iter().map(stored_event).collect();
     let next = match events.last() {
         Some(last) if events.len() >= filter.limit => Some(last.id),
-        _ => Some(oldest + 1).filter(|_| oldest > 0),
+        _ => (oldest > 0).then_some(oldest + 1),
     };
     Ok(EventPage { events, next })
 }

@@ -38,8 +38,8 @@ impl Block {
         if self.table.has_bits() {
             return Some(Value::Bool((data.get(at / 8)? & (1 << (at % 8)) != 0) != *is_inverted));
         }
-        let words = data.get(at * 2..(at + usize::from(read.width())) * 2)?.chunks_exact(2);
-        let append = |raw: u64, word: &[u8]| (raw << 16) | u64::from(u16::from_be_bytes([word[0], word[1]]));
+        let words = data.get(at * 2..(at + usize::from(read.width())) * 2)?.as_chunks::<2>().0.iter();
+        let append = |raw: u64, word: &[u8; 2]| (raw << 16) | u64::from(u16::from_be_bytes(*word));
         let raw = if read.word_order == Some(WordOrder::LowFirst) { words.rev().fold(0, append) } else { words.fold(0, append) };
         if let Some(mask) = read.bit_mask {
             return Some(Value::Bool((raw & u64::from(mask) != 0) != *is_inverted));

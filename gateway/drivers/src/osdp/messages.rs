@@ -131,7 +131,8 @@ pub(super) struct Capabilities {
 impl Capabilities {
     /// Each record has a function, its level of compliance, and a count.
     pub fn read(data: &[u8]) -> Self {
-        let of = |function: u8| data.chunks_exact(3).find(|record| record[0] == function).map_or((0, 0), |record| (record[1], record[2]));
+        let (records, _) = data.as_chunks::<3>();
+        let of = |function: u8| records.iter().find(|record| record[0] == function).map_or((0, 0), |record| (record[1], record[2]));
         Self { inputs: of(1).1, outputs: of(2).1, has_timer: of(2).0 >= 3, has_light: of(4).0 > 0, has_sound: of(5).0 > 0 }
     }
 }

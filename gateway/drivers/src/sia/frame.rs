@@ -139,7 +139,7 @@ fn crypt_with<C: BlockCipher + BlockEncryptMut + BlockDecryptMut + KeyInit>(
     mut bytes: Vec<u8>,
     encrypts: bool,
 ) -> Option<Vec<u8>> {
-    let blocks = bytes.chunks_exact_mut(BLOCK_LEN);
+    let blocks = bytes.as_chunks_mut::<BLOCK_LEN>().0.iter_mut().map(|block| &mut block[..]);
     if encrypts {
         let mut cipher = cbc::Encryptor::<C>::new_from_slices(key, &[0; BLOCK_LEN]).ok()?;
         blocks.for_each(|block| cipher.encrypt_block_mut(block.into()));

@@ -9,12 +9,14 @@ use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
 use spalla_shared::id::Actor;
 use spalla_systems::table_export::{Format, mixed_workbook, push_csv};
 
+type Cells<Row> = Box<dyn Fn(&Row) -> Vec<String> + Send>;
+
 /// How rows become cells.
 pub struct Table<Row> {
     pub sheet: &'static str,
     /// The heading of each, and whether it has numbers.
     pub columns: Vec<(String, bool)>,
-    pub cells: Box<dyn Fn(&Row) -> Vec<String> + Send>,
+    pub cells: Cells<Row>,
 }
 
 pub fn format(name: Option<&str>) -> Result<Format, ApiError> {

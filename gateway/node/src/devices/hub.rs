@@ -204,7 +204,7 @@ impl Gateway for Port {
             Err(refusal) => refusal,
         };
         if let Some(data) = watched {
-            let shown = Some(&data).filter(|_| !matches!(name, PRESENTED | ADMITTED | "refused"));
+            let shown = (!matches!(name, PRESENTED | ADMITTED | "refused")).then_some(&data);
             let mut message = WatchedMessage::of_driver(device, reception, shown, answer);
             message.add_decoded(device, "event", json!({ "event": name }));
             self.hub.watch.record(message);

@@ -127,7 +127,7 @@ fn no_exported_text_is_a_formula_with_any_separator_and_each_is_read_back() {
     let texts = ["=1+2", "+4930123", "-inf", "@A1", "＝1", "'=1", "'t Hart", "a;=1+2;", "a;\"=1", "a\n =1", "=\"7\"", "x\",=1", "-2.5"];
     let mut file = String::from("Id,Name\r\n");
     texts.iter().for_each(|text| push_csv(&mut file, &["1", *text]));
-    for separator in [b',', b';', b'\t'] {
+    for separator in *b",;\t" {
         for row in csv::ReaderBuilder::new().flexible(true).delimiter(separator).from_reader(file.as_bytes()).records() {
             let row = row.unwrap();
             assert!(row.iter().all(|cell| cell == "-2.5" || !cell.trim().starts_with(['=', '+', '-', '@', '＝'])), "{row:?}");

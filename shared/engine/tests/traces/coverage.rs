@@ -86,7 +86,7 @@ fn measure_log(name: &str, log: &FrozenLog) -> (usize, Vec<Coverage>) {
         coverage.details.extend(setup.details.iter().cloned());
         // Records do not show all that differs, so each script, file of scenarios and module of tests gets a case, and as many tests as fit.
         if !coverage.required.is_empty() {
-            coverage.required.insert(name.trim_end_matches(char::is_numeric).to_owned());
+            coverage.required.insert(name.trim_end_matches(|letter: char| letter.is_ascii_digit()).to_owned());
             coverage.details.insert(case.title.clone());
         }
         coverage

@@ -266,7 +266,7 @@ async fn all_methods_output_formats_and_authentication_schemes_work() {
         ("options", HttpOutput::Content, Some(bearer), r#"{"ok":true}"#, "authorization: Bearer t"),
         ("get", HttpOutput::Content, None, r#"{"ok":true}"#, "GET /?plate=AB+1%262"),
     ] {
-        let body = Some(Value::Int(1)).filter(|_| matches!(method, "put" | "patch"));
+        let body = matches!(method, "put" | "patch").then_some(Value::Int(1));
         let request = HttpRequest { authentication, body, ..http(method, address.clone(), output) };
         let id = group.open_effect(EffectClass::Neutral, 5_000, Request::Http(request));
         let outcome = outcome_of(&group, id).await;

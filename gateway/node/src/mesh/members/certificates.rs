@@ -220,7 +220,7 @@ impl Members {
 /// dropped.
 pub async fn watch_expiry(config: Arc<Config>, expires: watch::Sender<Option<Timestamp>>) {
     let mut hourly = tokio::time::interval(Duration::from_secs(3_600));
-    for hour in 0_u64.. {
+    for hour in 0..=u64::MAX {
         hourly.tick().await;
         let first = first_to_expire(&config);
         expires.send_replace(first.map(|(at, _)| at));

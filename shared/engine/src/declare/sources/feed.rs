@@ -348,7 +348,7 @@ impl Declared {
                     is_first_miss = !forgets_missing;
                 }
             }
-            state.full_at = Some(now).filter(|_| !is_first_miss);
+            state.full_at = (!is_first_miss).then_some(now);
             state.is_requested |= is_first_miss;
         }
         // The full run reports them as new, for the flow that was switched on after the connection.

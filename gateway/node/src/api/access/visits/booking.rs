@@ -153,7 +153,7 @@ pub(super) fn complete(mesh: &spalla_engine::State, reception: &Reception, site:
 /// The same for the same request, until that visit has ended. A form that is changed after “Back” has its old key.
 pub(super) fn new_id(app: &App, by: &Actor, key: Option<&str>, booking: &Booking) -> InstanceId {
     let key = key.filter(|key| !key.is_empty()).map_or_else(|| rand::random::<u128>().to_string(), str::to_owned);
-    let terms = Some(&booking.terms).filter(|_| booking.kind == VisitKind::Invited);
+    let terms = (booking.kind == VisitKind::Invited).then_some(&booking.terms);
     let of_kind = booking.visit_kind.as_ref().map(|kind| format!("{kind} {}", booking.terms.values.to_json())).unwrap_or_default();
     let mut id = derived_id(&format!("{}{of_kind}", json!([by, key, booking.site, booking.visitor, booking.host, terms])));
     let register = app.visits();
