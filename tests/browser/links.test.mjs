@@ -12,7 +12,7 @@ import { engineersWords, isForEngineers, Reader, templates, varieties } from "./
 const PEOPLE = { tablet: "kiosk", anna: "host", rita: "reception", wanda: "fire warden", otto: "auditor", emil: "engineer", ada: "author", gus: "guard", carla: "control centre", olga: "operator" };
 // These begin or end a session, or contact a server that the form names. Other tests press them.
 // The card readers stay, because the roll call can name a deleted one only by its id. The flow `alarm` stays switched on for the guard.
-const NOT_PRESSED = /^\/log(in|out)|^\/account\/|^\/people\/olga|^\/(setup|settings)\/(mail|single-sign-on)|^\/connections\/new|^\/operators\/escalation|^\/meshes\/revoke|^\/settings\/printers\/new|^\/doors\/new.*(osdp|modbus|onvif)|^\/devices\/.*card-reader|^\/flows\/library\/spalla%2Falarm/;
+const NOT_PRESSED = /^\/log(in|out)|^\/account\/|^\/people\/olga|^\/(setup|settings)\/(mail|single-sign-on)|^\/connections\/new|^\/operators\/escalation|^\/meshes\/revoke|^\/settings\/printers\/new|^\/doors\/new.*(osdp|modbus|onvif)|^\/devices\/.*card-reader|^\/flows\/settings\/spalla\/alarm/;
 // A form may be refused for what was typed, or because something else has happened since.
 const REFUSALS = [400, 409, 412, 422, 428];
 // A form that comes back filled has the status 200.
