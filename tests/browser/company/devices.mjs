@@ -72,7 +72,9 @@ export class Device {
     const connected = new Promise((resolve) => this.client.once("connect", resolve));
     this.client.options.port = port;
     await connected;
-    await this.client.subscribeAsync({ [this.topic]: { qos: 1 }, resubscribe: true });
+    // The client does not send a subscription that it has made before, so nothing would be awaited.
+    await this.client.unsubscribeAsync(this.topic);
+    await this.client.subscribeAsync(this.topic, { qos: 1 });
   }
 
   // For a reader. The gateway acknowledges after it has decided.
