@@ -22,6 +22,8 @@ export class Mailbox {
           done();
         }, done),
     });
+    // A gateway that is killed while it sends resets its connection.
+    mailbox.server.on("error", () => {});
     await new Promise((resolve) => mailbox.server.listen(0, "127.0.0.1", resolve));
     mailbox.port = mailbox.server.server.address().port;
     return mailbox;
