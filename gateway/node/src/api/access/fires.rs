@@ -19,7 +19,8 @@ pub(crate) fn buildings(app: &App) -> BTreeSet<SiteId> {
 /// Also of buildings in which the person has no role: they may be there all the same.
 pub(crate) fn of_person(app: &App, person: &PersonId) -> Vec<Fire> {
     let mut fires: Vec<Fire> = buildings(app).into_iter().map(|site| fire(app, site, person)).collect();
-    fires.sort_by_key(|fire| (fire.state.is_none(), fire.site != app.config.site));
+    // Pages unfold only the first, so neither a drill nor a building that the person has left may cover one that they must leave.
+    fires.sort_by_key(|fire| (fire.is_drill, fire.state.is_none(), fire.state.as_deref() == Some("safe"), fire.site != app.config.site));
     fires
 }
 
