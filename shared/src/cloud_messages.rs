@@ -265,6 +265,17 @@ pub struct ReportedMode {
     #[schema(value_type = Option<i64>)]
     pub until: Option<Timestamp>,
     pub reason: Option<String>,
+    /// Absent for the order of a flow, and for a lockdown that its button ends.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub plan: Option<ReportedPlan>,
+}
+
+/// The emergency plan that has given an order to doors.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct ReportedPlan {
+    pub title: String,
+    pub is_fire: bool,
+    pub is_drill: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]

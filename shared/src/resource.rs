@@ -15,6 +15,7 @@ mod device;
 mod door_control;
 mod door_cover;
 mod egress;
+pub mod emergency_plan;
 mod file_id;
 mod holiday_calendar;
 mod identity_provider;
@@ -57,6 +58,7 @@ pub use device::{Device, Direction, Egress};
 pub use door_control::{DoorAlarms, UnlockSchedule};
 pub use door_cover::CoverFinding;
 pub use egress::egress_warning;
+pub use emergency_plan::EmergencyPlan;
 pub use file_id::FileId;
 pub use holiday_calendar::{Holiday, HolidayCalendar};
 pub use identity_provider::IdentityProvider;
@@ -214,6 +216,7 @@ kinds! {
     "rota" => Rota(Rota),
     "monitor" => Monitor(Monitor),
     "visit-kind" => VisitKind(KindOfVisit),
+    "emergency-plan" => EmergencyPlan(EmergencyPlan),
 }
 
 /// A checked flow document as canonical JSON.

@@ -103,6 +103,8 @@ pub const BUTTONS: u32 = 4;
 pub const BUILDING_WORK: u32 = 4;
 /// Registers, their commands, and the work item for an incident.
 pub const REGISTERS: u32 = 4;
+/// Emergency plans, and their commands.
+pub const EMERGENCY_PLANS: u32 = 4;
 
 /// Features that are newer than the baseline: (where, name, version).
 ///
@@ -328,6 +330,7 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("site", "holiday_calendar", 3),
     ("site", "picture", 2),
     ("site", "places", 2),
+    ("emergency-plan", "*", 4),
     ("visit-kind", "*", 4),
     ("webhook", "algorithm=sha1", 3),
     ("webhook", "feed", 2),

@@ -113,7 +113,12 @@ impl<'a> Relations<'a> {
     /// An event belongs to the instance that it has started: its record follows in the same log entry. Of several, to that of an alarm.
     fn instance_or_effect(&mut self, record: &Decoded<'_>) -> rusqlite::Result<Option<String>> {
         let own = self.instance(record)?;
-        if own.is_some() || !matches!(&*record.action, "event.received" | "event.late" | "door.forced" | "door.held" | "device.lost") {
+        if own.is_some()
+            || !matches!(
+                &*record.action,
+                "event.received" | "event.late" | "door.forced" | "door.held" | "door.exit-in-emergency" | "device.lost"
+            )
+        {
             return Ok(own);
         }
         let following = record.seq + 1..=record.seq + CAUSE_DISTANCE_MAX;

@@ -3,7 +3,7 @@
 use crate::item::{Item, Kind, sub_flows};
 use spalla_engine::{Rejection, State};
 use spalla_shared::flow::plan::FlowKey;
-use spalla_shared::resource::{FlowSettings, Resource};
+use spalla_shared::resource::{EmergencyPlan, FlowSettings, Resource, ResourceKey, ResourceKind};
 use std::collections::BTreeSet;
 
 /// The flows that the pages depend on. Every mesh gets them once.
@@ -11,8 +11,6 @@ use std::collections::BTreeSet;
 pub const DEFAULT_FLOWS: &[&str] = &[
     "spalla/alarm",
     "spalla/open-door",
-    "spalla/lockdown",
-    "spalla/end-lockdown",
     "spalla/open-for-responders",
     "spalla/visitor",
     "spalla/invitation",
@@ -20,8 +18,24 @@ pub const DEFAULT_FLOWS: &[&str] = &[
 
 /// The default flows of which the mesh has no version, has removed none, and has no flow of its own for the same form.
 pub fn default_flows(state: &State) -> Vec<&'static Item> {
-    let new = DEFAULT_FLOWS.iter().filter(|name| !state.has_had_flow(name)).filter_map(|name| Kind::Flow.get(name));
+    let for_lockdowns: &[&str] = if keeps_lockdown_flows(state) { &["spalla/lockdown", "spalla/end-lockdown"] } else { &[] };
+    let new = DEFAULT_FLOWS.iter().chain(for_lockdowns).filter(|name| !state.has_had_flow(name)).filter_map(|name| Kind::Flow.get(name));
     new.filter(|item| item.form().is_none_or(|form| state.flows_with_form(form).is_empty())).collect()
+}
+
+/// The [`default_flows`]. A new mesh also gets the plan `lockdown` with them, and so only once.
+pub fn defaults(state: &State) -> Vec<Resource> {
+    let mut resources: Vec<Resource> = default_flows(state).into_iter().filter_map(|item| item.resource().cloned()).collect();
+    let has_plan = state.declared(&ResourceKey::new(ResourceKind::EmergencyPlan, EmergencyPlan::LOCKDOWN)).is_some();
+    if !resources.is_empty() && !has_plan && !keeps_lockdown_flows(state) {
+        resources.extend(crate::plans::ready_plan(EmergencyPlan::LOCKDOWN).map(Resource::EmergencyPlan));
+    }
+    resources
+}
+
+/// Whether the mesh is from before plans, or still has a gateway that is.
+fn keeps_lockdown_flows(state: &State) -> bool {
+    state.has_had_flow("spalla/lockdown") || !state.flows_with_form("lockdown").is_empty() || !state.rules().has_emergency_plans()
 }
 
 /// What `resources` refer to, and neither they nor the mesh have: the profiles of devices, the connectors of connections, the flows of

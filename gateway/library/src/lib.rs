@@ -8,10 +8,12 @@
 
 mod additions;
 mod item;
+mod plans;
 mod registers;
 
-pub use additions::{DEFAULT_FLOWS, add_missing, default_flows, missing};
+pub use additions::{DEFAULT_FLOWS, add_missing, default_flows, defaults, missing};
 pub use item::{Item, Kind, connector, connectors, find, items, profile, sub_flows};
+pub use plans::{ready_plan, ready_plan_text, ready_plans};
 
 #[cfg(test)]
 mod access_system_tests;

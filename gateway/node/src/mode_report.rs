@@ -3,7 +3,7 @@
 use spalla_consensus::GroupRef;
 use spalla_engine::doors::modes::summary::{DoorSummary, summary};
 use spalla_engine::state::door_mode::ModeOrder;
-use spalla_shared::cloud_messages::{ModeReport, ReportedMode, UnconfirmedDoor};
+use spalla_shared::cloud_messages::{ModeReport, ReportedMode, ReportedPlan, UnconfirmedDoor};
 use spalla_shared::outside_text::unmark;
 
 /// Lockdowns, and fire releases, in one report. The doors of further ones are still counted.
@@ -38,6 +38,11 @@ fn modes(mut orders: Vec<ModeOrder>) -> Vec<ReportedMode> {
         since: order.since,
         until: order.until,
         reason: order.reason.as_deref().map(as_entered),
+        plan: order.plan.as_ref().map(|plan| ReportedPlan {
+            title: as_entered(&plan.title),
+            is_fire: plan.is_fire,
+            is_drill: plan.is_drill,
+        }),
     };
     orders.iter().take(MODES_MAX).map(mode).collect()
 }

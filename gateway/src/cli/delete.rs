@@ -8,7 +8,7 @@ use std::process::ExitCode;
 
 #[derive(clap::Args)]
 pub struct DeleteArgs {
-    /// profile, device, pool, monitor, printer, register, visit-kind, area, person, badge, access-rule, access-group, schedule, holiday-calendar, role, rota, policy, client, site,
+    /// profile, device, pool, monitor, printer, register, visit-kind, emergency-plan, area, person, badge, access-rule, access-group, schedule, holiday-calendar, role, rota, policy, client, site,
     /// organisation, webhook, connector, connection, settings or flow.
     kind: String,
     /// Name or id: hq/door-1, anna@example.com, spalla/visitor:1.0.0, spalla/visitor@hq.

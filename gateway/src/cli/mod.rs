@@ -20,6 +20,7 @@ mod delete;
 mod device;
 mod documents;
 mod door_mode;
+mod emergency;
 mod error;
 mod flow;
 mod history;
@@ -165,6 +166,9 @@ enum Command {
     /// Lock a building down, and see which doors have confirmed a lockdown or a fire release.
     #[command(subcommand)]
     DoorMode(door_mode::DoorModeCommand),
+    /// Start and end emergency plans, and see what is in force.
+    #[command(subcommand)]
+    Emergency(emergency::EmergencyCommand),
     /// Manage service clients: MQTT clients that are not devices, such as dashboards.
     #[command(subcommand)]
     Client(service_client::ClientCommand),
@@ -295,6 +299,8 @@ fn run(cli: Cli) -> Result<ExitCode> {
         Command::Area(command) => with_gateway(&connection, async |client| area::run(client, command, json).await),
         Command::Monitor(command) => with_gateway(&connection, async |client| monitor::run(client, command, json).await),
         Command::DoorMode(command) => with_gateway(&connection, async |client| door_mode::run(client, command, json).await),
+        Command::Emergency(emergency::EmergencyCommand::Ready { plan }) => emergency::print_ready(&plan),
+        Command::Emergency(command) => with_gateway(&connection, async |client| emergency::run(client, command, json).await),
         Command::Client(command) => with_gateway(&connection, async |client| service_client::run(client, command, json).await),
         Command::Webhook(command) => webhook::run(&connection, command, json),
         Command::Connection(command) => with_gateway(&connection, async |client| connection::run(client, command, json).await),

@@ -47,6 +47,7 @@ pub fn remove_copies(rows: &mut Vec<Row>) {
         let kind = match AuditAction::parse(&record.action)? {
             AuditAction::DoorForced => OwnEvent::DoorForced,
             AuditAction::DoorHeld => OwnEvent::DoorHeld,
+            AuditAction::DoorExitInEmergency => OwnEvent::ExitInEmergency,
             _ => return None,
         };
         Some((kind, source, record.at))

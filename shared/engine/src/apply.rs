@@ -21,8 +21,7 @@ use crate::declare::{change_control, deletion, deploy, pending_change, secret, s
 use crate::doors::door_control;
 use crate::doors::modes;
 use crate::doors::{control, presence};
-use crate::emergencies::evacuation_release;
-use crate::emergencies::muster;
+use crate::emergencies::{self, evacuation_release, muster};
 use crate::erasure;
 use crate::events;
 use crate::events::DoorHandling;
@@ -59,6 +58,9 @@ pub(super) fn apply(state: &mut State, entry: &Entry) -> ApplyOutput {
     let reply = plans::handle(&mut interpreter, &entry.command, dispatch);
     lifecycle::end_access_of_leavers(interpreter.context);
     events::run_until_idle(&mut interpreter);
+    if emergencies::plans::follow_orders(interpreter.context) {
+        events::run_until_idle(&mut interpreter);
+    }
     waiting::update(&mut context);
     plans::update_index(&mut context);
     if reply.is_err() {
@@ -143,6 +145,7 @@ fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
         Command::WorkItem { id, action, by, key } => {
             let reply = answers::handle(context, id, action, by, key)?;
             evacuation_release::work_item_answered(context, id, by, &reply);
+            emergencies::plans::work_item_answered(context, id, by);
             registers::questions::work_item_answered(interpreter, id, action, by);
             Ok(reply)
         }
@@ -193,6 +196,7 @@ fn dispatch(interpreter: &mut Interpreter, command: &Command) -> Reply {
         Command::Hold(command) => door_control::unlocking::handle(context, command),
         Command::ReviewLeavers => Ok(Accepted::Applied),
         Command::Register(command) => registers::handle(interpreter, command),
+        Command::Emergency(command) => emergencies::plans::handle(context, command),
         // `plans` takes these where they are valid.
         Command::Planned { .. } | Command::PlanPart(_) => Err(Rejection::new("invalid", "plan")),
         Command::Staged(command) => staged::handle(interpreter, command, dispatch),
@@ -280,6 +284,7 @@ fn fire_timer(interpreter: &mut Interpreter, timer: Timer) {
         TimerKind::TokenReview => identity::token_expiry::review(interpreter.context),
         TimerKind::LastDayReview => lifecycle::review_last_days(interpreter.context),
         TimerKind::WorkItemDue { item } => crate::work::escalation::handle_due(interpreter.context, &item),
+        TimerKind::StandInReview { emergency } => emergencies::plans::stand_in::handle_due(interpreter.context, &emergency),
         TimerKind::RollCallExpiry => muster::handle_expiry(interpreter.context),
         TimerKind::MonitorDue { monitor } => monitors::handle_due(interpreter, &monitor),
         TimerKind::ReadingLasted(watched) => {

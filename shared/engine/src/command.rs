@@ -3,6 +3,7 @@
 
 mod access;
 mod deploy;
+mod emergencies;
 mod flows;
 mod identity;
 mod mesh;
@@ -12,6 +13,7 @@ mod reply;
 
 pub use access::*;
 pub use deploy::*;
+pub use emergencies::*;
 pub use flows::*;
 pub use identity::*;
 pub use mesh::*;
@@ -273,6 +275,7 @@ pub enum Command {
     /// Does nothing itself: each planned command begins with the review of leavers.
     ReviewLeavers,
     Register(Box<RegisterCommand>),
+    Emergency(EmergencyCommand),
 }
 
 impl Command {

@@ -127,6 +127,7 @@ impl Command {
             Self::Planned { command, .. } => command.since().max(spalla_shared::semantics::PLANS),
             Self::PlanPart(_) | Self::ReviewLeavers => spalla_shared::semantics::PLANS,
             Self::Register(_) => spalla_shared::semantics::REGISTERS,
+            Self::Emergency(_) => spalla_shared::semantics::EMERGENCY_PLANS,
             Self::DeclineVersion { .. } => spalla_shared::semantics::DECLINED_VERSIONS,
             Self::ReportReadings { .. } | Self::SealReadings(_) => spalla_shared::semantics::MONITORS,
             Self::Press(_) => spalla_shared::semantics::BUTTONS,

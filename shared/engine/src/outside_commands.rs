@@ -101,6 +101,7 @@ impl Command {
             | Self::TestDevice { .. }
             | Self::Calls(_)
             | Self::ReportLockdowns { .. }
+            | Self::Emergency(_)
             | Self::Muster(_)
             | Self::Feed(_)
             | Self::ConnectionAlarm { .. }

@@ -125,6 +125,7 @@ actions! {
         DeviceTested "device.tested",
     }
     Door "door" {
+        DoorExitInEmergency "door.exit-in-emergency",
         DoorExitRequested "door.exit-requested",
         DoorForced "door.forced",
         DoorHeld "door.held",
@@ -140,6 +141,12 @@ actions! {
         EffectRefused "effect.refused",
         EffectUnknown "effect.unknown",
         EffectWithdrawn "effect.withdrawn",
+    }
+    Emergency "emergency" {
+        EmergencyEnded "emergency.ended",
+        EmergencyExpired "emergency.expired",
+        EmergencyHandedOver "emergency.handed-over",
+        EmergencyStarted "emergency.started",
     }
     Entry "entry" {
         EntryClosed "entry.closed",

@@ -47,6 +47,8 @@ own_events! {
     ConnectionAlarmEnded "spalla.connection.alarm-ended",
     DoorForced "spalla.device.forced",
     DoorHeld "spalla.device.held",
+    /// Somebody has left through a door that a plan with `exit_alarm` locks. Data: `{door, plan, holder}`.
+    ExitInEmergency "spalla.device.exit-in-emergency",
     /// Another system has admitted a person whose access has ended.
     EndedAccessUsed "spalla.device.ended-access",
     AdmittedDuringLockdown "spalla.device.during-lockdown",
@@ -72,6 +74,9 @@ own_events! {
     /// A queue for another group is full, and has dropped events. Data: `{from, to, lost}`, with all that this queue has ever dropped.
     RelayOverflow "spalla.relay.overflow",
     AllClear "spalla.site.all-clear",
+    /// Data of this one and the next: `{site, plan, title, areas, isFire, isDrill}`.
+    EmergencyStarted "spalla.site.emergency-started",
+    EmergencyEnded "spalla.site.emergency-ended",
     EvacuationChanged "spalla.site.evacuation-changed",
     /// Flows emit this one and the next, to end a lockdown.
     LockdownEnded "spalla.site.lockdown-ended",

@@ -141,6 +141,6 @@ pub async fn start_many(api: &Api, flow: &str, count: usize) {
 
 /// A new mesh deploys the flows that the pages depend on a moment after it is ready.
 pub async fn wait_for_default_flows(api: &Api) {
-    let flows = || ListFlows { query: FlowQuery { form: Some("lockdown".into()), ..FlowQuery::default() } };
+    let flows = || ListFlows { query: FlowQuery { form: Some("open-for-responders".into()), ..FlowQuery::default() } };
     until("the mesh has its default flows", async || api.try_call(flows()).await.filter(|flows| flows.total > 0)).await;
 }

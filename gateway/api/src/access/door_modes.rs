@@ -124,6 +124,9 @@ pub struct ModeInForce {
     /// The release has no `instance` in the building: it lasts until the all-clear or the cancellation of an evacuation.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_evacuation: bool,
+    /// The emergency plan that has given the order, and with which it ends. Absent for a lockdown that its button ends.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub plan: Option<String>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

@@ -7,6 +7,7 @@ pub mod blocks;
 pub mod credentials;
 pub mod door_control;
 pub mod door_modes;
+pub mod emergencies;
 pub mod muster;
 pub mod muster_links;
 pub mod muster_reports;
@@ -24,6 +25,7 @@ pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[
     credentials::ENDPOINTS,
     door_control::ENDPOINTS,
     door_modes::ENDPOINTS,
+    emergencies::ENDPOINTS,
     muster::ENDPOINTS,
     muster_links::ENDPOINTS,
     muster_reports::ENDPOINTS,

@@ -61,7 +61,7 @@ pub fn danger_to_life(kind: Option<&str>) -> u8 {
 
 /// The bar on every page shows the alarm for which this is highest, among those that wait.
 pub fn severity(kind: Option<&str>) -> (u8, bool) {
-    (danger_to_life(kind), matches!(kind, Some("hazard" | "during-lockdown")))
+    (danger_to_life(kind), matches!(kind, Some("hazard" | "during-lockdown" | "exit-in-emergency")))
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, IntoParams)]

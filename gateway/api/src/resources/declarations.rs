@@ -14,7 +14,7 @@ endpoints! {
     ShowResource {
         route: GET "/api/v1/resources/{kind}/{name}",
         path: {
-            /// flow, settings, profile, device, pool, monitor, printer, register, visit-kind, area, person, badge, access-rule, access-group, schedule, holiday-calendar, role, rota, policy,
+            /// flow, settings, profile, device, pool, monitor, printer, register, visit-kind, emergency-plan, area, person, badge, access-rule, access-group, schedule, holiday-calendar, role, rota, policy,
             /// client, site, organisation, webhook, connector or connection
             kind: String,
             /// Name or id; write `/` as `%2F`: `hq%2Fdoor-1`, `spalla%2Fvisitor:1.0.0`
@@ -28,7 +28,7 @@ endpoints! {
     ListDocuments {
         route: GET "/api/v1/resources/{kind}",
         path: {
-            /// area, pool, monitor, printer, register, visit-kind, role, rota, policy, webhook, client, connection, schedule, holiday-calendar, access-group, access-rule or settings
+            /// area, pool, monitor, printer, register, visit-kind, emergency-plan, role, rota, policy, webhook, client, connection, schedule, holiday-calendar, access-group, access-rule or settings
             kind: String,
         },
         query: PageQuery,

@@ -16,7 +16,7 @@ endpoints! {
     DeleteResource {
         route: DELETE "/api/v1/resources/{kind}/{name}",
         path: {
-            /// flow, settings, profile, device, pool, monitor, printer, register, visit-kind, area, person, badge, access-rule, access-group, schedule, holiday-calendar, role, rota, policy,
+            /// flow, settings, profile, device, pool, monitor, printer, register, visit-kind, emergency-plan, area, person, badge, access-rule, access-group, schedule, holiday-calendar, role, rota, policy,
             /// client, site, webhook, connector or connection
             kind: String,
             /// Name or id; write `/` as `%2F`

@@ -49,8 +49,8 @@ async fn wait_for_semantics(group: &GroupRef) -> bool {
 
 /// `None` if the mesh lacks no default flow.
 fn deployment(state: &State) -> Option<Result<Command, Rejection>> {
-    let flows: Vec<_> = library::default_flows(state).into_iter().filter_map(|item| item.resource().cloned()).collect();
-    (!flows.is_empty()).then(|| validation::deploy(state, flows, Actor::system()))
+    let resources = library::defaults(state);
+    (!resources.is_empty()).then(|| validation::deploy(state, resources, Actor::system()))
 }
 
 #[cfg(test)]

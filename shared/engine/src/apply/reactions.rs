@@ -6,7 +6,7 @@ use crate::core::context::reactions::{EffectResult, Reactions};
 use crate::doors::door_control::openings;
 use crate::doors::rules::members;
 use crate::doors::{interlock, modes, passage};
-use crate::emergencies::{evacuation, orders};
+use crate::emergencies::{evacuation, orders, plans};
 use crate::flows::interpreter::{Host, NewInstance};
 use crate::flows::restore::Repetition;
 use crate::people::badges::changes as badges;
@@ -64,6 +64,8 @@ impl Reactions for Subjects {
         interlock::command_ended(context, effect, result.is_ok());
         openings::command_ended(context, effect, result.is_ok());
         modes::sync::command_ended(context, effect, &result);
+        plans::outputs::command_ended(context, effect, result.is_ok());
+        plans::stand_in::command_ended(context.state, effect, result.is_ok());
         let result = visits::pass_code::record(context, &effect.request, result.is_err()).map_or(result, Ok);
         match &effect.request {
             // The grant is in force, so its task must not fail.

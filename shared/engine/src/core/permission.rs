@@ -148,6 +148,10 @@ pub(crate) fn default_role(name: &str) -> Role {
     Role { name: name.into(), title: title.into(), allows: allows.to_vec(), sites: Vec::new() }
 }
 
+pub(crate) fn is_default_role(name: &str) -> bool {
+    DEFAULT_ROLES.iter().any(|(known, ..)| *known == name)
+}
+
 /// All declared and default roles, by name.
 pub fn roles(state: &State) -> Vec<Role> {
     let names: BTreeSet<&str> = DEFAULT_ROLES.iter().map(|(name, ..)| *name).chain(state.roles.keys().map(AsRef::as_ref)).collect();

@@ -92,7 +92,7 @@ impl State {
         let site = self.group.site()?;
         let text = |key: &str| input.get(key).and_then(Value::as_str);
         let mut lockdowns = summary::summary(self, &site).lockdowns;
-        lockdowns.retain(|order| order.area.as_deref() == text("area"));
+        lockdowns.retain(|order| order.is_lockdown_of_flow() && order.area.as_deref() == text("area"));
         let until = text("until").and_then(Timestamp::parse_rfc3339);
         let is_reached = match button {
             Button::Lockdown => !lockdowns.is_empty(),

@@ -1,4 +1,4 @@
-//! Lockdowns, fire releases, evacuations, roll calls and drills. They order a mode for doors; `doors::modes` carries it out.
+//! Emergency plans, lockdowns, fire releases, evacuations, roll calls and drills. They order a mode for doors; `doors::modes` carries it out.
 
 pub mod all_clear;
 pub mod buttons;
@@ -9,6 +9,7 @@ pub(crate) mod lost_modes;
 pub mod muster;
 pub(crate) mod orders;
 pub mod people_inside;
+pub mod plans;
 pub mod queries;
 pub mod roll_call;
 pub(crate) mod safe_marks;

@@ -44,7 +44,7 @@ impl Target {
 
     /// Also true for an implied order.
     pub fn includes(&self, order: &ModeOrder) -> bool {
-        order.mode == self.mode && order.site == self.site && order.area == self.area
+        order.plan.is_none() && order.mode == self.mode && order.site == self.site && order.area == self.area
     }
 
     /// Without doors of an area, a flow or an end.
@@ -63,6 +63,7 @@ impl Target {
             extensions: 0,
             extended_at: None,
             end_requested_by: None,
+            plan: None,
         }
     }
 }
@@ -91,6 +92,20 @@ pub(crate) fn start(context: &mut ApplyContext, request: OrderRequest) {
     }
     let order = ModeOrder { reason: request.reason, ..order.clone() };
     audit(context, starter(context.state, &request.instance), if is_own { Step::Changed } else { Step::Extended }, &order);
+}
+
+/// As [`start`], for a request without a planned end.
+pub(super) fn start_without_flow(context: &mut ApplyContext, target: Target, by: Actor, reason: Option<Arc<str>>) {
+    let Some(order) = context.state.door_modes.orders.iter_mut().find(|order| target.matches(order)) else {
+        let order = ModeOrder { reason, ..target.order(context.now, by) };
+        return begin(context, order);
+    };
+    order.until = None;
+    order.end_requested_by = None;
+    order.extensions = order.extensions.saturating_add(1);
+    order.extended_at = Some(context.now);
+    let order = ModeOrder { reason, ..order.clone() };
+    audit(context, by, Step::Extended, &order);
 }
 
 fn new_order(context: &ApplyContext, request: OrderRequest, is_implied: bool) -> ModeOrder {

@@ -14,7 +14,7 @@ use crate::doors::modes::mesh_copy;
 use crate::state::State;
 use crate::state::door_mode::{DoorMode, Lockdowns};
 use crate::state::muster::{EvacuationMessage, RollCall, SentLinks};
-use spalla_shared::id::{PersonId, SiteId};
+use spalla_shared::id::{AreaName, PersonId, SiteId};
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,12 +24,31 @@ pub struct SiteRollCall {
     roll_call: RollCall,
     known: Known,
     released_since: Option<Timestamp>,
+    /// `None`: the whole building.
+    part: Option<Part>,
+}
+
+/// The areas to which the plans in force limit the roll call.
+struct Part {
+    areas: Vec<AreaName>,
+    /// Who was in them at the alarm.
+    present: BTreeSet<PersonId>,
+}
+
+impl Part {
+    /// Only somebody whom a door has seen elsewhere is left out.
+    fn includes(&self, mesh: &State, entry: &Entry) -> bool {
+        let is_elsewhere = entry.device.as_ref().is_some_and(|device| !mesh.is_door_of_areas(device, &self.areas));
+        !is_elsewhere || entry.mark.is_some() || self.present.contains(&entry.person)
+    }
 }
 
 /// The roll call of a site, from both groups.
 pub struct RollCallList {
     /// In the order of the ids.
     pub entries: Vec<Entry>,
+    /// The number of people in the building who are left out, because the roll call is that of some areas.
+    pub elsewhere: usize,
     pub started_at: Option<Timestamp>,
     /// `None` if that was before the fire release that is in force.
     pub last_finished_at: Option<Timestamp>,
@@ -53,15 +72,30 @@ pub struct Missed {
 impl State {
     pub fn site_roll_call(&self, site: &SiteId) -> SiteRollCall {
         let releases = self.door_modes.orders.iter().filter(|order| order.mode == DoorMode::Released);
-        let released_since = releases.map(|order| order.since).min();
-        SiteRollCall { site: site.clone(), roll_call: self.roll_call.clone(), known: Known::of(self, site), released_since }
+        let plans = self.emergencies.running.iter().filter(|running| running.plan.roll_call.is_some() && !running.follows_lockdown());
+        let released_since = releases.map(|order| order.since).chain(plans.map(|running| running.since)).min();
+        let part = self.part_with_roll_call();
+        SiteRollCall { site: site.clone(), roll_call: self.roll_call.clone(), known: Known::of(self, site), released_since, part }
+    }
+
+    /// `None` unless every roll call that is asked for is limited to areas.
+    fn part_with_roll_call(&self) -> Option<Part> {
+        let mut areas = Vec::new();
+        for emergency in self.emergencies().into_iter().filter(|emergency| emergency.has_roll_call) {
+            if emergency.roll_call_areas.is_empty() {
+                return None;
+            }
+            areas.extend(emergency.roll_call_areas);
+        }
+        let present = self.emergencies.running.iter().flat_map(|running| running.present.iter().cloned()).collect();
+        (!areas.is_empty()).then_some(Part { areas, present })
     }
 
     /// Only what is about one person, for [`Self::roll_call_entry`]. Thousands ask for their entry at once.
     pub fn site_roll_call_of(&self, site: &SiteId, person: &PersonId) -> SiteRollCall {
         let marks = self.roll_call.marks.get(person).map(|mark| (person.clone(), mark.clone())).into_iter().collect();
         let roll_call = RollCall { marks, ..RollCall::default() };
-        SiteRollCall { site: site.clone(), roll_call, known: Known::of_person(self, site, person), released_since: None }
+        SiteRollCall { site: site.clone(), roll_call, known: Known::of_person(self, site, person), released_since: None, part: None }
     }
 
     /// The number of people who are marked as missing or as needing help.
@@ -88,7 +122,7 @@ impl State {
     }
 
     pub fn has_fire_release(&self, site: &SiteId) -> bool {
-        self.door_modes.orders.iter().any(|order| order.site == *site && order.mode == DoorMode::Released)
+        self.door_modes.orders.iter().any(|order| order.site == *site && order.is_fire_release())
     }
 
     /// Whether the whole building is locked down, and not only an area.
@@ -107,7 +141,7 @@ impl State {
 impl State {
     /// `now`: in the log of the site.
     pub fn roll_call_list(&self, of_site: SiteRollCall, now: Timestamp, offset: LogOffset) -> RollCallList {
-        let SiteRollCall { site, roll_call, known, released_since } = of_site;
+        let SiteRollCall { site, roll_call, known, released_since, part } = of_site;
         let known = Known::of(self, &site).merge(known, offset);
         let warning = Warning::of(self, &roll_call, &site, released_since, now, offset);
         let missed = warning.missed(self, &known, &site).into_iter().map(|(person, reason)| {
@@ -115,15 +149,23 @@ impl State {
             (person, Missed { name, reason })
         });
         let left = left_since_alarm(self, &known, &site, released_since, offset);
+        let all = roll_call::list_entries(self, &site, &roll_call, &known, &left).into_iter();
+        let (entries, elsewhere): (Vec<Entry>, Vec<Entry>) =
+            all.partition(|entry| part.as_ref().is_none_or(|part| part.includes(self, entry)));
+        let mut missed: BTreeMap<PersonId, Missed> = missed.collect();
+        for entry in &elsewhere {
+            missed.remove(&entry.person);
+        }
         RollCallList {
-            entries: roll_call::list_entries(self, &site, &roll_call, &known, &left),
+            entries,
+            elsewhere: elsewhere.iter().filter(|entry| !entry.has_left).count(),
             started_at: roll_call.started_at,
             last_finished_at: roll_call.last_finished_at.filter(|at| Some(*at) >= released_since),
             is_drill: roll_call.drill_since.is_some(),
             links: roll_call.links,
             message: warning.message.cloned(),
             is_message_missing: warning.is_missing,
-            missed: missed.collect(),
+            missed,
         }
     }
 

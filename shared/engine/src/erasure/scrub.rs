@@ -39,6 +39,7 @@ pub(super) fn erase(context: &mut ApplyContext, erasure: &Erasure, by: &Actor) {
     attachments::erase(state, erasure);
     attachments::erase_named(state, erasure);
     state.door_modes.erase(erasure);
+    state.emergencies.erase(erasure);
     state.ledgers.values_mut().for_each(|ledger| ledger.erase(erasure));
     state.provenance.erase(erasure);
     drop_declarations(state, erasure);

@@ -11,7 +11,7 @@ use crate::core::context::ApplyContext;
 use crate::doors::control::{
     ADMITTED_EVENT, PASSED_EVENT, PRESENTATION_AGE_MAX_MS, PRESENTED_EVENT, REFUSED_EVENT, handle_presentation, is_alarm, number_id,
 };
-use crate::doors::{door_control, interlock, passage, presence};
+use crate::doors::{door_control, interlock, modes, passage, presence};
 use crate::provisioning::{ended_access, system};
 use crate::state::access_snapshot::AccessSnapshot;
 use crate::state::credential::Credential;
@@ -69,6 +69,9 @@ pub(crate) fn record_report(context: &mut ApplyContext, event: &Event, credentia
         ..AccessData::default()
     };
     context.audit(Actor::device(&reader), action, door.as_str(), data.to_value());
+    if action == AuditAction::AccessAdmitted && reported("direction") == Some("out") {
+        modes::plans::record_exit(context, &door, None);
+    }
 }
 
 /// Adds to a visit what another access control system has decided about its pass.

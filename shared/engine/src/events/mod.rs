@@ -6,7 +6,7 @@ use crate::Rejection;
 use crate::command::{Accepted, Reply};
 use crate::core::dedupe;
 use crate::doors::door_control;
-use crate::emergencies::muster;
+use crate::emergencies::{muster, plans};
 use crate::flows::interpreter::Interpreter;
 use crate::flows::reading_changes;
 use crate::state::access_snapshot::AccessSnapshot;
@@ -51,6 +51,10 @@ pub(crate) fn handle(interpreter: &mut Interpreter, event: &Event, historical: b
         DoorHandling::RecordReport { offset_ms } => doors::record_report(interpreter.context, event, None, Some(offset_ms)),
         DoorHandling::Watch => door_control::handle_device_event(interpreter.context, event, historical),
         DoorHandling::Ignore => {}
+    }
+    // Flows and web calls can send any event, and no plan starts late.
+    if !historical && !matches!(handling, DoorHandling::Ignore) {
+        plans::handle_event(interpreter.context, event, matches!(handling, DoorHandling::RecordReport { .. }));
     }
     muster::record_check_in(interpreter.context, event);
     if !historical {

@@ -76,7 +76,9 @@ pub fn end_release(context: &mut ApplyContext, _owner: Owner, caller: &Caller, w
 
 pub fn modes(context: &mut ApplyContext, _owner: Owner, _caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
     let summary = summary::summary(context.state, &site(context.state, with)?);
-    let list = |orders: &[ModeOrder]| Value::array(orders.iter().filter(|order| !order.is_implied).map(describe).collect());
+    let list = |orders: &[ModeOrder]| {
+        Value::array(orders.iter().filter(|order| !order.is_implied && order.plan.is_none()).map(describe).collect())
+    };
     let count = |count: usize| Value::Int(i64::try_from(count).unwrap_or(i64::MAX));
     Ok(CallOutcome::Done(Ok(Value::object([
         ("lockdowns", list(&summary.lockdowns)),

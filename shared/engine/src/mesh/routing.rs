@@ -131,7 +131,7 @@ impl MeshView {
         Self {
             concerns_door: control::concerns_door(mesh, event),
             doors_need_it,
-            is_needed: doors_need_it || mesh.flows_need_event(event),
+            is_needed: doors_need_it || mesh.flows_need_event(event) || mesh.plans_need_event(event),
             leaves_door_to_site: mesh.rules().site_decides_its_doors() && is_door_at_site(mesh, device),
         }
     }
@@ -148,7 +148,7 @@ impl SiteView {
             concerns_door: control::concerns_door(site, event),
             contradicts_interlock: interlock::contradicts(site, event),
             is_watched,
-            is_needed: is_watched || site.flows_need_event(event) || is_recorded(),
+            is_needed: is_watched || site.flows_need_event(event) || site.plans_need_event(event) || is_recorded(),
             has_issued_credential: site_group::own_holder(site, event).is_some(),
         }
     }
@@ -159,6 +159,7 @@ pub fn site_may_need_event(mesh: &State, device: &DeviceId, event: &Event) -> bo
     let may_need_it = control::needs_event(mesh, event)
         || matches!(&*event.kind, muster::CHECKED_IN | visits::doors::DOCUMENT_READ)
         || door_control::may_need_event(event)
+        || mesh.plans_need_event(event)
         || mesh.site_flows_may_need_event(&device.site(), event);
     mesh.rules().site_decides_its_doors() && may_need_it
 }

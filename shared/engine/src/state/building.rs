@@ -31,7 +31,10 @@ impl State {
     pub fn building_of_work_item(&self, item: &WorkItem) -> Option<SiteId> {
         match item.owner.instance() {
             Some(instance) => self.building_of_instance(instance),
-            None => self.group.site().or_else(|| self.problem_of_work_item(&item.id)?.site.clone()),
+            None => {
+                let of_plan = || item.data.get(super::emergency::SITE_OF_WORK_ITEM)?.as_str().map(SiteId::new);
+                self.group.site().or_else(of_plan).or_else(|| self.problem_of_work_item(&item.id)?.site.clone())
+            }
         }
     }
 

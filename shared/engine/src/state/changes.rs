@@ -59,6 +59,7 @@ impl Topic {
             AuditCategory::Device | AuditCategory::Gateway | AuditCategory::Lockdown | AuditCategory::Release => &[Self::Devices],
             AuditCategory::Area | AuditCategory::Site | AuditCategory::Access => &[Self::Areas],
             AuditCategory::Monitor => &[Self::Devices],
+            AuditCategory::Emergency => &[Self::Devices, Self::Muster],
             AuditCategory::Muster => &[Self::Muster],
             AuditCategory::Entry => &[Self::Entries],
             _ => &[],

@@ -133,6 +133,22 @@ pub struct ModeOrder {
     /// Who has asked its instance to end it now, unless the order has changed since.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub end_requested_by: Option<Actor>,
+    /// An emergency plan has given the order, and nothing else ends it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub plan: Option<PlanOrder>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct PlanOrder {
+    /// The id of the running plan.
+    pub emergency: Arc<str>,
+    /// The short name of the plan.
+    pub name: Arc<str>,
+    pub title: Arc<str>,
+    pub is_fire: bool,
+    pub is_drill: bool,
+    /// Doors for which the plan has a row with another mode.
+    pub spared_doors: BTreeSet<DeviceId>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -261,7 +277,33 @@ impl ModeOrder {
         self.mode == DoorMode::Released && self.is_implied
     }
 
+    /// Flows release doors only for a fire.
+    pub fn is_fire_release(&self) -> bool {
+        self.mode == DoorMode::Released && self.plan.as_ref().is_none_or(|plan| plan.is_fire)
+    }
+
+    /// Whether it is a lockdown that buttons and flows can extend and end.
+    pub fn is_lockdown_of_flow(&self) -> bool {
+        self.mode == DoorMode::LockedDown && self.plan.is_none()
+    }
+
+    pub(crate) fn is_of_emergency(&self, id: &str) -> bool {
+        self.plan.as_ref().is_some_and(|plan| *plan.emergency == *id)
+    }
+
+    /// Of the orders for a door, the one with the highest rank counts. A release that is not for a fire yields to a lock.
+    pub(crate) fn rank(&self) -> u8 {
+        match self.mode {
+            _ if self.is_fire_release() => 2,
+            DoorMode::LockedDown => 1,
+            DoorMode::Released | DoorMode::Unlocked | DoorMode::Normal => 0,
+        }
+    }
+
     pub fn covers(&self, door: &DeviceId) -> bool {
+        if self.plan.as_ref().is_some_and(|plan| plan.spared_doors.contains(door)) {
+            return false;
+        }
         match self.area {
             Some(_) => self.area_doors.contains(door),
             None => door.as_str().split('/').next() == Some(self.site.as_str()),

@@ -24,6 +24,7 @@ pub mod device_command;
 pub mod door_control;
 pub mod door_mode;
 pub mod effect;
+pub mod emergency;
 pub mod ended_visits;
 pub mod ending;
 pub mod feed;
@@ -287,6 +288,10 @@ pub struct State {
     /// The lockdowns that sites have reported. Used in the mesh group only.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub site_lockdowns: BTreeMap<SiteId, Lockdowns>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub emergency_plans: BTreeMap<Arc<str>, Arc<spalla_shared::resource::EmergencyPlan>>,
+    #[serde(default, skip_serializing_if = "emergency::EmergencyState::is_empty")]
+    pub emergencies: emergency::EmergencyState,
     /// The last passage of each person, by credential holder.
     pub presence: SharedMap<PersonId, LastSeen>,
     /// When the last alarm was raised because `presence` is full.
@@ -510,6 +515,8 @@ impl State {
             device_commands: DeviceCommandState::default(),
             door_modes: DoorModeState::default(),
             site_lockdowns: BTreeMap::new(),
+            emergency_plans: BTreeMap::new(),
+            emergencies: emergency::EmergencyState::default(),
             presence: SharedMap::new(),
             presence_full_at: None,
             anti_passback: AntiPassbackState::default(),

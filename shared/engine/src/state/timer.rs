@@ -94,6 +94,10 @@ pub enum TimerKind {
     TokenReview,
     /// The last day of somebody may be over.
     LastDayReview,
+    /// The building has not taken an emergency over from the mesh group yet.
+    StandInReview {
+        emergency: Arc<str>,
+    },
 }
 
 impl Timer {

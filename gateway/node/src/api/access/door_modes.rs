@@ -91,6 +91,7 @@ fn in_force(state: &State, order: &ModeOrder) -> ModeInForce {
         until: order.until.map(Time),
         instance: order.instance.clone(),
         is_evacuation: order.is_evacuation(),
+        plan: order.plan.as_ref().map(|plan| plan.name.to_string()),
     }
 }
 

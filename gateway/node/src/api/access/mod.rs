@@ -6,6 +6,7 @@ pub mod blocks;
 pub mod credentials;
 pub mod door_control;
 pub mod door_modes;
+pub mod emergencies;
 mod entitlements;
 pub(super) mod fire_readiness;
 pub(super) mod fires;
@@ -30,6 +31,7 @@ pub fn routes() -> Routes {
         .merge(credentials::routes())
         .merge(door_control::routes())
         .merge(door_modes::routes())
+        .merge(emergencies::routes())
         .merge(muster::routes())
         .merge(muster_links::routes())
         .merge(muster_reports::routes())

@@ -29,7 +29,18 @@ pub fn routes() -> Routes {
     Routes::default().serve(start)
 }
 
-async fn start(app: App, principal: Principal, StartInstance { query, body }: StartInstance) -> Result<Data<InstanceStarted>, ApiError> {
+pub(crate) async fn start(
+    app: App,
+    principal: Principal,
+    StartInstance { mut query, mut body }: StartInstance,
+) -> Result<Data<InstanceStarted>, ApiError> {
+    if let Some(form) = form_of_absent_flow(&app, &body) {
+        if query.is_empty() {
+            query.site = body.input["site"].as_str().map(Into::into);
+        }
+        body.flow = None;
+        body.form = Some(form.into());
+    }
     let button = if body.flow.is_none() { body.form.as_deref().and_then(Button::of_form) } else { None };
     let Some(button) = button else {
         return Ok(Data { data: start_flow(&app, &principal, &query, body, None).await? });
@@ -42,6 +53,13 @@ async fn start(app: App, principal: Principal, StartInstance { query, body }: St
     };
     let lockdown = request.read_result(&started).await;
     Ok(Data { data: InstanceStarted { lockdown, ..started } })
+}
+
+/// A mesh with the plan `lockdown` has no flows for its start and its end. Programs that start these by name get the buttons.
+fn form_of_absent_flow(app: &App, new: &NewInstance) -> Option<&'static str> {
+    let name = new.flow.as_deref().filter(|_| new.form.is_none())?;
+    let form = ["lockdown", "end-lockdown"].into_iter().find(|form| name.strip_prefix("spalla/") == Some(form))?;
+    (!app.group.state().read().has_had_flow(name)).then_some(form)
 }
 
 /// `chosen`: the flow for the form of the request, if that is decided.

@@ -221,7 +221,7 @@ fn covers(mesh: &State, item: &WorkItem) -> Option<WorkItemCovers> {
     })
 }
 
-async fn complete(
+pub(crate) async fn complete(
     app: App,
     principal: Principal,
     CompleteWorkItem { id, body }: CompleteWorkItem,

@@ -19,13 +19,14 @@ use spalla_engine::declare::kinds::permission_to_read;
 use spalla_shared::resource::{Resource, ResourceKey, ResourceKind};
 
 /// The kinds that a mesh has few of, unlike people and devices.
-const LISTED_KINDS: [&str; 17] = [
+const LISTED_KINDS: [&str; 18] = [
     "area",
     "pool",
     "monitor",
     "printer",
     "register",
     "visit-kind",
+    "emergency-plan",
     "role",
     "rota",
     "policy",

@@ -101,3 +101,5 @@ system-reason-card-refused = Das System hat eine neue Karte nicht angenommen. De
 system-refused-whole = Der ganze Eintrag fehlt dort, mit allen Karten und Türen.
 desk-pass-other-code-ready = Für { $doors } braucht der Gast einen zweiten Code. Er steht auf der Seite des Gastes und wird auf ein zweites Etikett gedruckt.
 door-needs-way-out = Ein Schloss, das auch den Austrittstaster sperren würde, wird erst abgeriegelt, wenn sein Weg hinaus vermerkt ist.
+alarm-exit-in-emergency = Ausgang während eines Notfalls
+event-spalla-device-exit-in-emergency = Ausgang während eines Notfalls

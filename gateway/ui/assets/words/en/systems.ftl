@@ -101,3 +101,5 @@ system-reason-card-refused = The system has not accepted a new card. The record 
 system-refused-whole = The whole record is left out, with all its cards and doors.
 desk-pass-other-code-ready = The visitor needs a second code for { $doors }. It is on the visitor’s page, and is printed on a second label.
 door-needs-way-out = A lock that would also stop the exit button joins a lockdown only after its way out is recorded.
+alarm-exit-in-emergency = Exit during an emergency
+event-spalla-device-exit-in-emergency = Exit during an emergency

@@ -21,6 +21,7 @@ mod connector;
 mod device;
 mod device_control;
 mod device_wiring;
+mod emergency_plan;
 pub(super) mod flow;
 mod holiday_calendar;
 mod monitor;
@@ -89,6 +90,7 @@ macro_rules! with_kind {
             Printer => resource::Printer,
             Register => resource::Register,
             VisitKind => resource::KindOfVisit,
+            EmergencyPlan => resource::EmergencyPlan,
         )
     }};
     (@match $kind:expr, $type:ident, $body:expr, $($variant:ident => $struct:ty,)*) => {
@@ -129,6 +131,7 @@ pub(crate) fn deployable(resource: &Resource) -> &dyn Deployable {
         Resource::Printer(printer) => printer,
         Resource::Register(register) => register,
         Resource::VisitKind(kind) => kind,
+        Resource::EmergencyPlan(plan) => plan,
     }
 }
 

@@ -112,6 +112,12 @@ fn sample(kind: ResourceKind) -> Sample {
             user: None,
             sites: all,
         },
+        ResourceKind::EmergencyPlan => Sample {
+            needs: &[PROFILE, DEVICE, AREA],
+            text: "{ kind: emergency-plan, name: hq/threat, doors: [ { area: lobby, mode: lock } ], admits: [ 'role:guard' ] }",
+            user: None,
+            sites: own,
+        },
         ResourceKind::VisitKind => Sample {
             needs: &[PROFILE, DEVICE, AREA],
             text: "{ kind: visit-kind, name: ward, team: nurse, opens: [ lobby ], heads: 2 }",

@@ -206,7 +206,8 @@ fn admit(
         }
     }
     let door = &presentation.door;
-    if mode == DoorMode::LockedDown && !presentation.is_exit() && !permit.is_emergency {
+    let is_stopped = mode == DoorMode::LockedDown && !presentation.is_exit() && !permit.is_emergency;
+    if is_stopped && (permit.is_holder_in_doubt || !modes::plans::admits(context.state, door, presentation.holder.as_ref())) {
         return Err(REASON_LOCKDOWN.into());
     }
     let is_released = mode == DoorMode::Released || opening::is_evacuating(context.state, door, snapshot);
@@ -235,4 +236,8 @@ fn conclude(context: &mut ApplyContext, presentation: &Presentation, decision: R
         _ => None,
     };
     record::in_trail(context, presentation, source.into(), decision, evidence);
+    // Also after a denial: the door has a handle.
+    if presentation.is_exit() {
+        modes::plans::record_exit(context, &presentation.door, presentation.holder.as_ref());
+    }
 }

@@ -4,7 +4,7 @@ use crate::core::caller::CallOutcome;
 use crate::core::context::ApplyContext;
 use crate::doors::commands;
 use crate::doors::commands::DeviceCommand;
-use crate::doors::interlock;
+use crate::doors::{interlock, modes};
 use crate::state::State;
 use crate::state::access_snapshot::AccessSnapshot;
 use crate::state::admission::{Denial, Presentation};
@@ -92,10 +92,11 @@ fn priority(state: &State, presentation: &Presentation, is_emergency: bool, snap
     let has_emergencies = state.rules().emergencies_outrank_lockdowns();
     let mut holds = state.device_commands.holds.get(&presentation.door).into_iter().chain(snapshot.map(|snapshot| &snapshot.holds));
     let is_interlocked = holds.any(|holds| holds.get(&Priority::Interlock).is_some_and(|hold| hold.mode == Mode::Shut));
+    let passes_lockdown = presentation.is_exit() || modes::plans::admits(state, &presentation.door, presentation.holder.as_ref());
     match is_emergency {
         true if has_emergencies => Priority::Emergency,
         true => Priority::Interlock,
-        false if presentation.is_exit() && !is_interlocked && has_emergencies => Priority::Lockdown,
+        false if passes_lockdown && !is_interlocked && has_emergencies => Priority::Lockdown,
         false => Priority::Grant,
     }
 }

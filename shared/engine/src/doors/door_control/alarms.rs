@@ -101,9 +101,12 @@ pub(super) fn handle_event(context: &mut ApplyContext, event: &Event, historical
 fn watch_movement(context: &mut ApplyContext, door: &DeviceId, movement: Movement, at: Timestamp) {
     let now = context.now;
     let alarms = alarms_of(context.state, door);
-    let is_kept_open = is_kept_open(context.state, door, now);
+    let is_expected = context.state.door_control.watches.get(door).is_some_and(|watch| at <= watch.expected_until);
+    let is_explained = is_expected || is_kept_open(context.state, door, now);
+    if movement == Movement::Opened && !is_explained {
+        modes::plans::record_exit(context, door, None);
+    }
     update(context, door, |watch| {
-        let is_explained = at <= watch.expected_until || is_kept_open;
         match movement {
             // Closing the door quickly does not undo forcing it.
             Movement::Closed => watch.held_at = None,

@@ -6,7 +6,7 @@ use crate::core::context::ApplyContext;
 use crate::doors::commands;
 use crate::doors::commands::DeviceCommand;
 use crate::doors::control::opening_command;
-use crate::doors::modes::enforcement;
+use crate::doors::modes::{enforcement, plans};
 use crate::state::State;
 use crate::state::effect::Owner;
 use crate::state::precedence::Priority;
@@ -39,6 +39,7 @@ pub(super) fn handle(context: &mut ApplyContext, event: &Event, historical: bool
     let data =
         Value::object([("at", Value::from(context.state.date_of_event(event.time).to_rfc3339())), ("opening", Value::String(outcome))]);
     context.audit(Actor::device(&button), AuditAction::DoorExitRequested, door.as_str(), data);
+    plans::record_exit(context, &door, None);
 }
 
 /// The device has opened the door by itself, or the door is held open: an opening for one passage would end that.

@@ -106,7 +106,7 @@ fn shorten(context: &mut ApplyContext, id: &WorkItemId, mode: DoorMode, doors: &
 }
 
 /// Title and data of a work item. Pages build the title from the data, in the language of the reader.
-fn content(state: &State, mode: DoorMode, doors: &BTreeSet<DeviceId>) -> (Arc<str>, Value) {
+pub(crate) fn content(state: &State, mode: DoorMode, doors: &BTreeSet<DeviceId>) -> (Arc<str>, Value) {
     let request = match mode {
         DoorMode::Released => "Fire. These doors have not confirmed that they are released. Open them by hand",
         DoorMode::LockedDown => "Lockdown. These doors have not confirmed that they are locked. Lock them by hand",

@@ -16,7 +16,8 @@ use spalla_shared::id::{DeviceId, SiteId};
 
 /// The lockdowns in force in the group of a site.
 pub fn lockdowns(site: &State) -> Lockdowns {
-    let orders = site.door_modes.orders.iter().filter(|order| order.mode == DoorMode::LockedDown);
+    let is_real = |order: &ModeOrder| order.plan.as_ref().is_none_or(|plan| !plan.is_drill);
+    let orders = site.door_modes.orders.iter().filter(|order| order.mode == DoorMode::LockedDown && is_real(order));
     let report = |order: &ModeOrder| ReportedLockdown {
         area: order.area.clone(),
         area_doors: order.area_doors.clone(),

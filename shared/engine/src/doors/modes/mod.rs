@@ -14,6 +14,7 @@ pub mod controller_holds;
 pub(crate) mod enforcement;
 pub mod mesh_copy;
 pub mod observation;
+pub(crate) mod plans;
 mod readings;
 pub mod summary;
 pub(crate) mod sync;

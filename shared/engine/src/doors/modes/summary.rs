@@ -102,6 +102,6 @@ pub fn locked_since(site: &State) -> Option<Timestamp> {
     if !site.rules().has_door_modes() {
         return v2::lockdowns::locked_since(site);
     }
-    let whole = site.door_modes.orders.iter().filter(|order| order.mode == DoorMode::LockedDown && order.area.is_none());
+    let whole = site.door_modes.orders.iter().filter(|order| order.is_lockdown_of_flow() && order.area.is_none());
     whole.map(|order| order.since).min()
 }

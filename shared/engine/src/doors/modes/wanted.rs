@@ -12,9 +12,8 @@ pub fn wanted(state: &State, door: &DeviceId, now: Timestamp) -> DoorMode {
     if !state.rules().has_door_modes() {
         return DoorMode::Normal;
     }
-    let is_ordered = |mode: &DoorMode| state.door_modes.orders_for(door, *mode).next().is_some();
-    match [DoorMode::Released, DoorMode::LockedDown].into_iter().find(is_ordered) {
-        Some(mode) => mode,
+    match state.door_modes.orders.iter().filter(|order| order.covers(door)).max_by_key(|order| order.rank()) {
+        Some(order) => order.mode,
         None if state.door_control.is_unlocked(door, now) => DoorMode::Unlocked,
         None => DoorMode::Normal,
     }

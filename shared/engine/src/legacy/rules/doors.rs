@@ -111,6 +111,11 @@ impl Rules {
         self.0 >= 3
     }
 
+    /// Buildings have emergency plans, and report their emergencies to the mesh group. Before, flows ran them, and only lockdowns were reported.
+    pub fn has_emergency_plans(self) -> bool {
+        self.0 >= 4
+    }
+
     /// A button for doors acts by itself. Before, it only started one flow with its tag.
     pub fn buttons_act_by_themselves(self) -> bool {
         self.0 >= 4

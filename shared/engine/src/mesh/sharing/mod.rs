@@ -17,6 +17,7 @@
 
 mod copy;
 mod declarations;
+mod emergencies;
 mod merge;
 mod pace;
 mod plan;
@@ -70,6 +71,7 @@ impl Progress {
             Way::Copy(Subject::LostVisits) => copy::plan_lost_visits(groups),
             Way::Copy(Subject::Lease) => copy::plan_lease(groups, self.link.lease_ms),
             Way::Copy(Subject::Lockdowns) => copy::plan_lockdowns(groups),
+            Way::Copy(Subject::Emergencies) => emergencies::plan(groups),
             Way::Copy(Subject::Confirmation) => copy::plan_confirmation(groups, self.blocks.index_at_site(), self.confirmed_at),
             Way::Copy(Subject::CaughtUp) => copy::plan_caught_up(groups),
             Way::Merge => self.blocks.plan(groups, transfer.to),

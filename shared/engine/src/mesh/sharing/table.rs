@@ -41,6 +41,8 @@ pub enum Subject {
     /// The age of the copies at the site: when the mesh group was last reachable.
     Lease,
     Lockdowns,
+    /// The alarms that the mesh group keeps for the site, and what is in force there.
+    Emergencies,
     /// The index of the mesh group's log up to which the site has all revocations.
     Confirmation,
     /// That a site which was unreachable has delivered its backlog.
@@ -90,6 +92,7 @@ const REVOCATIONS_LANE: &[Transfer] = &[
 ];
 
 const REPORTS_LANE: &[Transfer] = &[
+    Transfer { to: Side::Mesh, way: Way::Copy(Subject::Emergencies), needs: &[Need::Contact, Need::CurrentReplica] },
     Transfer { to: Side::Mesh, way: Way::Copy(Subject::Lockdowns), needs: &[Need::Contact] },
     Transfer { to: Side::Mesh, way: Way::Queue, needs: &[Need::Contact] },
     Transfer { to: Side::Mesh, way: Way::Copy(Subject::CaughtUp), needs: &[Need::Contact] },
@@ -130,11 +133,12 @@ table! {
         connections, rotas;
     Mesh [Way::Copy(Subject::Declarations), Way::Copy(Subject::Lease)]: mesh_mirror;
     Mesh [Way::Copy(Subject::Declarations)]: registers, visit_kinds;
-    Mesh [Way::Copy(Subject::Declarations)]: monitors;
+    Mesh [Way::Copy(Subject::Declarations)]: monitors, emergency_plans;
     Mesh [Way::Copy(Subject::Erasures)]: erasures;
     // The building queues the whole visit after each change, and the mesh group queues requests.
     Site [Way::Queue, Way::Copy(Subject::LostVisits)]: visits, lost_visits;
     Site [Way::Copy(Subject::Lockdowns)]: site_lockdowns;
+    Site [Way::Copy(Subject::Emergencies)]: emergencies;
     Site [Way::Copy(Subject::Confirmation)]: revocations;
     // A site gets the pools that belong to it, and leases their units itself. For the others it queues its requests.
     Mesh [Way::Copy(Subject::Declarations), Way::Queue]: pools;

@@ -1,0 +1,137 @@
+//! What a plan does besides doors, in whichever group runs it: its record, its event, its messages and outputs, and its all-clear.
+
+use super::outputs;
+use crate::core::context::ApplyContext;
+use crate::core::relay::{self, Receivers};
+use crate::core::work_items;
+use crate::emergencies::all_clear;
+use crate::state::changes::Topic;
+use crate::state::effect::{Effect, EffectClass, Owner, Request};
+use crate::state::emergency::{Purpose, RunningPlan, SITE_OF_WORK_ITEM};
+use crate::state::work_item::WorkItemKind;
+use spalla_shared::audit::AuditAction;
+use spalla_shared::cloud_messages::OutboxClass;
+use spalla_shared::event::OwnEvent;
+use spalla_shared::id::{Actor, WorkItemId};
+use spalla_shared::resource::EmergencyPlan;
+use spalla_shared::value::Value;
+use std::sync::Arc;
+
+pub const TEMPLATE: &str = "emergency";
+/// A mail server confirms each of 20,000 recipients by itself.
+const MESSAGE_DEADLINE_MS: u64 = 600_000;
+
+/// Whether the effect is the message of a plan. A flow cannot cause one by naming its template.
+pub fn is_of_plan(effect: &Effect) -> bool {
+    matches!((&effect.owner, &effect.request), (Owner::Detached, Request::Notify { template, .. }) if **template == *TEMPLATE)
+}
+
+/// `was_drill`: people have been told of a drill, and may take this for a part of it.
+pub(super) fn announce_start(context: &mut ApplyContext, id: &str, was_drill: bool) {
+    let Some(running) = context.state.emergencies.get(id).cloned() else { return };
+    record(context, &running, AuditAction::EmergencyStarted, &running.by, running.reason.as_ref());
+    raise(context, &running, OwnEvent::EmergencyStarted);
+    outputs::switch_on(context, &running);
+    send_messages(context, id, was_drill);
+    ask_for_all_clear(context, id);
+}
+
+/// `running` is no longer in the state.
+pub(super) fn announce_end(context: &mut ApplyContext, running: &RunningPlan, by: &Actor, reason: Option<&Arc<str>>) {
+    record(context, running, AuditAction::EmergencyEnded, by, reason);
+    raise(context, running, OwnEvent::EmergencyEnded);
+    outputs::switch_off(context, running);
+    withdraw(context, running.all_clear.as_ref());
+    for message in &running.messages {
+        context.close_effect(*message);
+    }
+}
+
+pub(super) fn send_messages(context: &mut ApplyContext, id: &str, was_drill: bool) {
+    let Some(running) = context.state.emergencies.get(id).cloned() else { return };
+    for earlier in &running.messages {
+        context.close_effect(*earlier);
+    }
+    let plan = &running.plan;
+    let muster_point = plan.roll_call.as_ref().and_then(|roll_call| roll_call.muster_point.as_ref());
+    let mut messages = Vec::new();
+    for message in &plan.tell {
+        let mut fields = describe(&running);
+        fields.extend([
+            ("text", text_or_null(message.text.as_ref().or(plan.instruction.as_ref()))),
+            ("musterPoint", text_or_null(muster_point)),
+            ("wasDrill", Value::Bool(was_drill && running.purpose == Purpose::Real)),
+            ("hasRollCall", Value::Bool(plan.roll_call.is_some())),
+        ]);
+        let to = if *message.to == *EmergencyPlan::INSIDE { format!("site:{}", running.site).into() } else { message.to.clone() };
+        let request = Request::Notify { to, template: TEMPLATE.into(), data: Value::object(fields), via: message.via.clone() };
+        messages.push(context.open_effect(Owner::Detached, EffectClass::Neutral, context.now.plus(MESSAGE_DEADLINE_MS), request));
+    }
+    if let Some(running) = context.state.emergencies.get_mut(id) {
+        running.messages = messages;
+    }
+    context.changed(Topic::Muster);
+}
+
+/// Replaces a question that has votes, so that these no longer count.
+pub(super) fn ask_for_all_clear(context: &mut ApplyContext, id: &str) {
+    let Some(running) = context.state.emergencies.get(id).cloned() else { return };
+    let Some(ended_by) = &running.plan.ended_by else { return };
+    let open = running.all_clear.as_ref().and_then(|item| context.state.work_items.get(item));
+    if open.is_some_and(|item| item.votes.is_empty()) {
+        return;
+    }
+    withdraw(context, running.all_clear.as_ref());
+    let title = context.state.sites.get(running.site.as_str()).map(|site| &*site.title).filter(|title| !title.is_empty());
+    let building = title.unwrap_or(running.site.as_str());
+    let question = format!("{}: all clear in {building}?", running.plan.shown_title());
+    let choices = vec![all_clear::CHOICE.into()];
+    let kind = WorkItemKind::Approval { question: question.into(), choices, quorum: ended_by.approvals.unwrap_or(1) };
+    let site = Value::from(running.site.as_str());
+    let mut data = vec![(SITE_OF_WORK_ITEM, site.clone())];
+    if running.plan.roll_call.is_some() {
+        data.push(("rollCalls", Value::array(vec![site])));
+    }
+    let item = work_items::open_without_flow(context, format!("role:{}", ended_by.role).into(), kind, Value::object(data));
+    all_clear::fit_open(context.state, &item);
+    if let Some(running) = context.state.emergencies.get_mut(id) {
+        running.all_clear = Some(item);
+    }
+}
+
+pub(super) fn withdraw(context: &mut ApplyContext, item: Option<&WorkItemId>) {
+    if let Some(item) = item.and_then(|item| work_items::close(context, item)) {
+        context.audit(Actor::system(), AuditAction::WorkItemWithdrawn, item.id.as_str(), Value::empty_object());
+    }
+}
+
+pub(super) fn record(context: &mut ApplyContext, running: &RunningPlan, action: AuditAction, by: &Actor, reason: Option<&Arc<str>>) {
+    let data = Value::object([
+        ("plan", Value::from(running.plan.short_name())),
+        ("title", Value::from(running.plan.shown_title())),
+        ("drill", Value::Bool(running.purpose != Purpose::Real)),
+        ("reason", text_or_null(reason)),
+    ]);
+    context.audit(by.clone(), action, running.site.as_str(), data);
+}
+
+fn raise(context: &mut ApplyContext, running: &RunningPlan, kind: OwnEvent) {
+    let site = &running.site;
+    let event = context.new_event(kind, format!("/sites/{site}"), Some(site.as_str().into()), Value::object(describe(running)));
+    relay::raise(context, event, Receivers::All(OutboxClass::State));
+}
+
+fn describe(running: &RunningPlan) -> Vec<(&'static str, Value)> {
+    vec![
+        ("site", Value::from(running.site.as_str())),
+        ("plan", Value::from(running.plan.short_name())),
+        ("title", Value::from(running.plan.shown_title())),
+        ("areas", Value::array(running.roll_call_areas().into_iter().map(Value::from).collect())),
+        ("isFire", Value::Bool(running.plan.fire)),
+        ("isDrill", Value::Bool(running.purpose != Purpose::Real)),
+    ]
+}
+
+fn text_or_null(text: Option<&Arc<str>>) -> Value {
+    text.cloned().map_or(Value::Null, Value::String)
+}

@@ -1,0 +1,180 @@
+//! The emergency plans that are in force.
+
+use serde::{Deserialize, Serialize};
+use spalla_shared::erasure::Erasure;
+use spalla_shared::id::{Actor, AreaName, DeviceId, EffectId, PersonId, SiteId, WorkItemId};
+use spalla_shared::resource::EmergencyPlan;
+use spalla_shared::time::Timestamp;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// The key with the building in the data of a plan's work items, which the mesh group can have too.
+pub const SITE_OF_WORK_ITEM: &str = "emergencySite";
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct EmergencyState {
+    /// The oldest first. In the mesh group: those that their building has not taken over yet.
+    pub running: Vec<RunningPlan>,
+    /// When each plan of the building last ended, by its short name. An alarm from before does not start it again.
+    pub ended_at: BTreeMap<Arc<str>, Timestamp>,
+    /// In the mesh group: what each building has reported, with the times of its log, and without people.
+    pub reported: BTreeMap<SiteId, Vec<Emergency>>,
+    /// The commands for outputs that have no result yet.
+    pub open_outputs: BTreeSet<EffectId>,
+    /// The devices that have failed since `open_outputs` was last empty.
+    pub failed_outputs: BTreeSet<DeviceId>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct RunningPlan {
+    pub id: Arc<str>,
+    pub site: SiteId,
+    /// As it was at the start: changing or deleting a plan changes no emergency.
+    pub plan: Arc<EmergencyPlan>,
+    pub purpose: Purpose,
+    /// The area of the lockdown that it follows.
+    pub area: Option<AreaName>,
+    pub since: Timestamp,
+    /// Of the newest alarm.
+    pub alarm_at: Timestamp,
+    pub by: Actor,
+    pub reason: Option<Arc<str>>,
+    /// Who was in the areas of its roll call at the start.
+    pub present: BTreeSet<PersonId>,
+    pub all_clear: Option<WorkItemId>,
+    /// Its messages that may still be under way. They end with it.
+    pub messages: Vec<EffectId>,
+    /// Only in the mesh group.
+    pub stand_in: Option<StandIn>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Purpose {
+    Real,
+    /// A device has started it after a warden had announced a drill. People read that it is one, and the doors act as if it were real.
+    AnnouncedDrill,
+    /// A person has started it as a drill. It ends when a real emergency begins.
+    Drill,
+}
+
+/// What the mesh group has done in place of a building.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct StandIn {
+    pub doors: BTreeMap<DeviceId, Release>,
+    /// The people have been told, and the all-clear is asked for.
+    pub is_announced: bool,
+    /// The work item with the doors that have not confirmed the release.
+    pub task: Option<WorkItemId>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Release {
+    Sending(EffectId),
+    /// It lasts for this connection of the door.
+    Confirmed {
+        session: u64,
+    },
+    Failed,
+}
+
+/// An emergency as pages and messages need it, whether a plan or a flow runs it.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Emergency {
+    pub site: SiteId,
+    /// The short name. `None`: a flow runs it.
+    pub plan: Option<Arc<str>>,
+    pub title: Option<Arc<str>>,
+    /// The area to which a lockdown, or the release of a flow, is limited.
+    pub area: Option<AreaName>,
+    pub is_fire: bool,
+    pub is_drill: bool,
+    pub locks: bool,
+    pub releases: bool,
+    /// In the log of the group that runs it.
+    pub since: Timestamp,
+    /// This and the reason are known only in the group that runs it.
+    pub by: Option<Actor>,
+    pub reason: Option<Arc<str>>,
+    pub instruction: Option<Arc<str>>,
+    pub has_roll_call: bool,
+    /// Empty: the whole building.
+    pub roll_call_areas: Vec<AreaName>,
+    pub muster_point: Option<Arc<str>>,
+    pub all_clear: Option<WorkItemId>,
+    /// The mesh group runs it, because the group of the building has not answered.
+    pub is_stand_in: bool,
+}
+
+impl Emergency {
+    /// One that a flow runs, and that does nothing yet.
+    pub fn new(site: SiteId, since: Timestamp) -> Self {
+        Self {
+            site,
+            plan: None,
+            title: None,
+            area: None,
+            is_fire: false,
+            is_drill: false,
+            locks: false,
+            releases: false,
+            since,
+            by: None,
+            reason: None,
+            instruction: None,
+            has_roll_call: false,
+            roll_call_areas: Vec::new(),
+            muster_point: None,
+            all_clear: None,
+            is_stand_in: false,
+        }
+    }
+}
+
+impl EmergencyState {
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    pub fn find(&self, site: &SiteId, plan: &str) -> Option<&RunningPlan> {
+        self.running.iter().find(|running| running.site == *site && running.plan.short_name() == plan)
+    }
+
+    pub fn get(&self, id: &str) -> Option<&RunningPlan> {
+        self.running.iter().find(|running| *running.id == *id)
+    }
+
+    pub(crate) fn get_mut(&mut self, id: &str) -> Option<&mut RunningPlan> {
+        self.running.iter_mut().find(|running| *running.id == *id)
+    }
+
+    pub(crate) fn take(&mut self, id: &str) -> Option<RunningPlan> {
+        self.running.extract_if(.., |running| *running.id == *id).next()
+    }
+
+    pub(crate) fn erase(&mut self, erasure: &Erasure) {
+        for running in &mut self.running {
+            if erasure.is_person(running.by.as_str()) {
+                running.by = Actor::user(&erasure.pseudonym);
+            }
+            if let Some(erased) = running.reason.as_deref().and_then(|reason| erasure.erase_text(reason)) {
+                running.reason = Some(erased.into());
+            }
+            running.present.retain(|person| !erasure.is_person(person));
+        }
+    }
+}
+
+impl RunningPlan {
+    /// Whether it lasts as long as a lockdown, which buttons and flows start and end, instead of giving orders to doors itself.
+    pub fn follows_lockdown(&self) -> bool {
+        self.plan.is_lockdown() && self.purpose != Purpose::Drill
+    }
+
+    /// Empty: the whole building.
+    pub fn roll_call_areas(&self) -> Vec<AreaName> {
+        match &self.area {
+            Some(area) => vec![area.clone()],
+            None => self.plan.roll_call.iter().flat_map(|roll_call| roll_call.areas.iter().cloned()).collect(),
+        }
+    }
+}
