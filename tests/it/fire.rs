@@ -21,6 +21,11 @@ roles: [ fire-chief ]
 { kind: settings, flow: spalla/fire-release, values: { fire_chiefs: fire-chief } }
 ";
 
+const CHIEFS_OF_PLAN: &str = "
+{ kind: person, id: max@example.com, roles: [ fire-chief ] }
+---
+{ kind: person, id: cleo@example.com, roles: [ fire-chief ] }";
+
 #[tokio::test]
 async fn fire_releases_the_doors_of_an_isolated_site_and_overrides_a_lockdown() {
     let mesh = linked_mesh(&["hq", "plant", "depot"]).await;
@@ -132,6 +137,55 @@ async fn site_flow_and_mesh_flow_release_the_same_doors_and_end_the_release() {
         (closed.data().as_array()?.len() == 1).then_some(())
     })
     .await;
+}
+
+#[tokio::test]
+async fn a_plan_releases_the_doors_of_an_isolated_site_and_those_of_a_site_without_a_quorum() {
+    let mut mesh = linked_mesh(&["hq", "plant", "depot"]).await;
+    let plan = std::fs::read_to_string(config_folder().join("plans/fire.yaml")).expect("a file");
+    apply(&mesh.nodes[0], &format!("{CHIEFS_OF_PLAN}\n---\n{}", plan.replace("role: guard", "role: fire-chief"))).await;
+    let (_, gate) = add_entrance(&mesh.nodes[0]).await;
+    let panel = declare_device(&mesh.nodes[0], json!({ "id": "hq/fire-panel", "profile": "fire-panel" })).await;
+    wait_mirrored(&mesh, "hq", &[0]).await;
+    let chiefs = log_in_chiefs(&mesh.nodes[0]).await;
+
+    for (gateway, group) in [(0, "site:hq"), (1, "mesh")] {
+        if gateway == 1 {
+            mesh.heal();
+            until("the mesh knows that the fire is over", async || {
+                let is_current = !mesh.nodes[0].api.try_get("/status").await?.is_stale();
+                (is_current && mesh.nodes[1].api.try_get("/emergencies").await?.data() == &json!([])).then_some(())
+            })
+            .await;
+            mesh.nodes[0].stop().await;
+            until("the other gateways can commit", async || {
+                (mesh.nodes[1].api.apply("{ kind: person, id: anna }").await.status == 200).then_some(())
+            })
+            .await;
+        }
+        let node = &mesh.nodes[gateway];
+        let at_gateway = |login: &Login| Login { id: login.id.clone(), password: login.password.clone(), port: node.devices_port };
+        let panel_device = Device::connect(&at_gateway(&panel), Version::V5).await;
+        let mut gate_device = Device::connect(&at_gateway(&gate), Version::V5).await;
+        gate_device.subscribe_to_commands().await.expect("the subscription is granted");
+        wait_device_online(node, group, &gate).await;
+        if gateway == 0 {
+            mesh.isolate(&[0]);
+            until("hq reports that it is isolated", async || node.api.get("/status").await.is_stale().then_some(())).await;
+        }
+        panel_device.publish_event("fire-confirmed", &json!({ "id": group })).await.expect("acknowledged");
+        expect_commands(&mut gate_device, "release", 1).await;
+        let fire = until("the all-clear is asked for", async || {
+            Some(node.api.try_get("/emergencies").await?.data()[0].clone()).filter(|fire| fire["all_clear"].is_string())
+        })
+        .await;
+        assert_eq!((&fire["plan"], &fire["is_stand_in"]), (&json!("fire"), &json!(gateway == 1)));
+        for (chief, expected) in chiefs.iter().zip(["waiting", "reached"]) {
+            let vote = chief.at(&node.api).post_with_retry("/sites/hq/emergencies/fire/end", &json!({ "reason": "It is out" })).await;
+            assert_eq!(vote.data()["result"]["state"], expected, "{}", vote.text);
+        }
+        expect_commands(&mut gate_device, "resume", 1).await;
+    }
 }
 
 /// Adds the gate to the group of doors that a fire alarm releases, and declares a fire panel and a lift.

@@ -37,7 +37,7 @@ async fn flow_names(api: &Api) -> Vec<String> {
 }
 
 async fn wait_default_flows(api: &Api) {
-    until("the default flows are deployed", async || flow_names(api).await.contains(&"lockdown".into()).then_some(())).await;
+    until("the default flows are deployed", async || flow_names(api).await.contains(&"open-for-responders".into()).then_some(())).await;
 }
 
 /// The page that a person gets for a request, after all redirects.
@@ -66,7 +66,9 @@ async fn a_new_mesh_has_the_library_and_gets_its_default_flows_once() {
     assert_eq!(node.api.apply(&std::fs::read_to_string(config_folder().join("site-flows/alarm.yaml")).expect("a file")).await.status, 200);
     wait_default_flows(&node.api).await;
     let names = flow_names(&node.api).await;
-    assert!(["alarm", "open-door", "end-lockdown", "visitor"].iter().all(|name| names.contains(&(*name).into())), "{names:?}");
+    assert!(["alarm", "open-door", "visitor"].iter().all(|name| names.contains(&(*name).into())), "{names:?}");
+    assert!(!names.iter().any(|name| name.contains("lockdown")), "{names:?}");
+    assert_eq!(run(node, "emergency plans soho")["data"][0]["name"], "lockdown");
 
     assert!(refusal(node, "device add soho/front --profile shelly-strik").contains("did you mean `shelly-strike`?"));
     assert_eq!(run(node, "device add soho/front --profile shelly-strike")["id"], "soho/front");

@@ -127,11 +127,15 @@ do:
                 - evacuated:
                     listen:
                       to:
-                        one:
-                          with:
-                            type: spalla.site.evacuating
-                            source: '${ startswith("/flows/spalla/evacuation/") }'
-                            data: '${ $site == null or .buildings == null or any(.buildings[]; . == $site) }'
+                        any:
+                          - with:
+                              type: spalla.site.emergency-started
+                              source: '${ startswith("/sites/") }'
+                              data: '${ .isFire and ($site == null or .site == $site) }'
+                          - with:
+                              type: spalla.site.evacuating
+                              source: '${ startswith("/flows/spalla/evacuation/") }'
+                              data: '${ $site == null or .buildings == null or any(.buildings[]; . == $site) }'
                 - keepStopped: { call: entry.save-values, with: { values: { outcome: stopped by an evacuation } } }
           - isOverdue:
               do:

@@ -94,7 +94,7 @@ when:
   - entry: { action: add, register: contractor-papers, values: { contractor: carl@contractor.example, insuredUntil: '2027-03-31', briefedUntil: '2027-01-15' } }
   - start: { flow: contractor, input: { permit: W1, contractor: carl@contractor.example, phone: '+49 1', work: Weld the pipe, area: plant, from: '2026-11-23T10:00:00Z', until: '2026-11-23T16:00:00Z', supervisor: max@example.com, hotWork: false } }
   - person: { who: max@example.com, choose: approve }
-  - event: { type: spalla.site.evacuating, source: /flows/spalla/evacuation/i1, data: {} }
+  - event: { type: spalla.site.emergency-started, source: /sites/hq, data: { site: hq, isFire: true } }
 expect:
   status: completed
   output: { outcome: stopped by an evacuation }

@@ -108,9 +108,12 @@ fn a_flow_that_is_switched_on_for_one_building_is_off_in_the_others() {
 fn default_flows_are_deployed_once_and_never_beside_those_of_the_mesh() {
     let wants = |world: &World, name: &str| default_flows(&world.state).iter().any(|item| item.name == name);
     let mut world = World::new(Timestamp(0));
-    assert!(["alarm", "open-door", "lockdown", "end-lockdown", "visitor"].iter().all(|name| wants(&world, &format!("spalla/{name}"))));
+    assert!(["alarm", "open-door", "visitor"].iter().all(|name| wants(&world, &format!("spalla/{name}"))));
+    let gets_plan = |world: &World| crate::defaults(&world.state).iter().any(|resource| matches!(resource, Resource::EmergencyPlan(_)));
+    assert!(gets_plan(&world) && !wants(&world, "spalla/lockdown") && !wants(&world, "spalla/end-lockdown"));
+    assert_eq!(crate::ready_plans().len(), 2);
     apply(&mut world, &format!("{}\n---\n{}", flow("spalla/alarm", "0.1.0", ""), flow("acme/lock", "1.0.0", "form: lockdown")));
-    assert!(!wants(&world, "spalla/alarm") && !wants(&world, "spalla/lockdown"));
+    assert!(!wants(&world, "spalla/alarm") && !wants(&world, "spalla/lockdown") && !gets_plan(&world));
     for item in default_flows(&world.state) {
         apply(&mut world, &item.text());
     }

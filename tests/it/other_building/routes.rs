@@ -14,6 +14,7 @@ pub const HIDDEN: &[(&str, &str)] = &[
     ("ShowPresentedCard", "/card-readers/plant/reader/card"),
     ("ShowDoorControl", "/door-control/plant/gate"),
     ("ShowDoorModes", "/door-modes/plant"),
+    ("PreviewEmergencyPlan", r#"/sites/plant/emergency-plans/preview {"name": "gas"}"#),
     ("ShowRollCall", "/muster/plant"),
     ("ListNotReached", "/muster/plant/not-reached"),
     ("ListRollCallReports", "/muster/plant/reports"),
@@ -65,6 +66,7 @@ pub const FILTERED: &[(&str, &str)] = &[
     ("ListDoorsOfPerson", "/access/people/anna/doors?all=true"),
     ("ListPassages", "/access/passages"),
     ("ListAreas", "/areas"),
+    ("ListEmergencies", "/emergencies"),
     ("ShowArea", "/areas/gates"),
     ("ListPools", "/pools"),
     ("ShowPool", "/pools/lockers"),
@@ -112,6 +114,8 @@ pub const REFUSED: &[(&str, &str)] = &[
     ("HandleAlarm", r#"/sites/plant/alarms/ALARM/handling {"action": "take"}"#),
     ("HoldDoor", r#"/door-control/plant/gate/hold {"minutes": 1, "reason": "test"}"#),
     ("EndDoorHold", "/door-control/plant/gate/hold"),
+    ("StartEmergency", r#"/sites/plant/emergencies {"plan": "lockdown", "reason": "test"}"#),
+    ("EndEmergency", r#"/sites/plant/emergencies/lockdown/end {"reason": "test"}"#),
     ("MarkInRollCall", r#"/muster/plant/marks {"marks": [{"name": "Max", "state": "safe"}]}"#),
     ("SendSafeLinks", r#"/muster/plant/links {"subject": "Drill", "text": "Are you safe?"}"#),
     ("LabelRollCall", r#"/muster/plant/label {"is_drill": true}"#),
@@ -179,7 +183,7 @@ pub const DECLARED: &str = "
 /// About what all buildings share, about the caller or their tablet, or without a login: may answer, but has no data of the plant.
 pub const SHARED: &str = "
     ListBlocks ListWatchEntries AddWatchEntry ListSchedules ListHolidayCalendars ListAccessGroups ListGroupMembers ListDepartments
-    ListDuties ListRegisters ShowRegister ListPeople ListHeldRoles ListRoles ListFlows DrawFlow ShowFlowSource
+    ListEmergencyPlans ListDuties ListRegisters ShowRegister ListPeople ListHeldRoles ListRoles ListFlows DrawFlow ShowFlowSource
     CheckFlow ListLibrary ShowLibraryItem ListPolicies ShowPolicy ListConnectors
     ListDeviceTypes ShowDeviceAuthority ShowOverview ListProblems
     ShowOrganisation ShowBrand ShowLogo ListCertificates ShowMesh ShowStateDigest ShowGatewayStatus CheckHealth CheckReadiness ShowMetrics
@@ -193,7 +197,7 @@ pub const SHARED: &str = "
 pub const EVERYBODY: &str = "
     WhoAmI ChangePassword ListPasskeys StartPasskeyRegistration AddPasskey AnswerMachineLogin ListRoles StreamChanges ListRegisters
     ListWorkItems ListPendingChanges ListFlows ListRequestForms ListRequests
-    UploadAttachment
+    UploadAttachment ListEmergencies ListEmergencyPlans
     CreateVisit PreviewVisitList ListVisits ListVisitBuildings";
 
 /// Ends the streams.

@@ -4,6 +4,8 @@ mod controller_holds;
 mod doors;
 mod evacuation;
 mod lockdowns;
+mod plans;
 mod ready_profiles;
 mod safety_rules;
+mod stand_in;
 mod two_buildings;
