@@ -144,6 +144,7 @@ fn print(list: &DoorModeList) {
 }
 
 fn print_mode(kind: &str, mode: &ModeInForce) {
+    let kind = mode.plan.as_ref().map_or_else(|| kind.to_owned(), |plan| format!("plan {}", cell(plan)));
     let place = mode.area.as_ref().map_or_else(|| "the building".into(), |area| format!("area {}", cell(area)));
     let until = mode.until.as_ref().map(|until| format!(" until {}", cell(until))).unwrap_or_default();
     let reason = mode.reason.as_ref().map(|reason| format!(": {}", cell(reason))).unwrap_or_default();
@@ -156,8 +157,11 @@ async fn check_is_in_force(client: &Client, LockdownArgs { site, area, .. }: &Lo
     // An older gateway has no such list, and must still end its lockdown.
     let lockdowns =
         client.call(ShowDoorModes { site: site.clone(), query }).await.map(|list| list.data.modes.lockdowns).unwrap_or_default();
-    if lockdowns.is_empty() || lockdowns.iter().any(|lockdown| lockdown.area == *area) {
+    if lockdowns.is_empty() || lockdowns.iter().any(|lockdown| lockdown.area == *area && lockdown.plan.is_none()) {
         return Ok(());
+    }
+    if let Some(plan) = lockdowns.iter().find_map(|lockdown| lockdown.plan.as_ref().filter(|_| lockdown.area == *area)) {
+        bail!("the plan `{plan}` locks these doors; end it with `spalla emergency end {site} {plan}`");
     }
     let option = |mode: &ModeInForce| mode.area.as_ref().map_or_else(|| "no `--area`".into(), |area| format!("`--area {}`", cell(area)));
     let place = area.as_ref().map_or_else(|| "the whole building".into(), |area| format!("the area `{area}`"));

@@ -175,9 +175,11 @@ impl EmergencyPlan {
         self.admits.iter().filter_map(|name| name.strip_prefix("group:"))
     }
 
-    /// Whether it starts for each fire of the building that no other fire plan names.
+    /// Whether it starts for each fire of the building that no other fire plan names. The plan `fire` keeps doing so if it also names the
+    /// panels of neighbours.
     pub fn takes_every_fire(&self, site: &SiteId) -> bool {
-        self.fire && self.started_by.iter().all(|trigger| trigger.device.site() != *site)
+        let is_of_neighbour = |trigger: &Trigger| self.short_name() == "fire" && trigger.device.site() != *site;
+        self.fire && self.started_by.iter().all(is_of_neighbour)
     }
 
     fn check_doors(&self) -> Vec<Diagnostic> {
@@ -298,7 +300,19 @@ mod tests {
 
     #[test]
     fn a_plan_that_could_not_do_what_it_says_is_refused_at_its_key() {
-        for (keys, pointer) in [
+        let many =
+            |count: usize, item: &str| (0..count).map(|number| item.replace('#', &number.to_string())).collect::<Vec<_>>().join(", ");
+        let large = [
+            (format!("started_by: [ {} ]", many(501, "{ device: hq/p#, event: panic }")), "/started_by"),
+            (format!("doors: [ {} ]", many(101, "{ area: a#, mode: lock }")), "/doors"),
+            (format!("outputs: [ {} ]", many(101, "{ command: c# }")), "/outputs"),
+            (format!("starters: [ {} ]", many(51, "r#")), "/starters"),
+            (format!("tell: [ {} ]", many(21, "{ to: 'role:r#' }")), "/tell"),
+            (format!("title: {}", "a".repeat(101)), "/title"),
+            (format!("instruction: {}", "a".repeat(2_001)), "/instruction"),
+        ];
+        let large = large.map(|(keys, pointer)| (format!("name: hq/a, {keys}"), pointer));
+        let wrong = [
             ("name: hq/a, fire: true, doors: [ { mode: release }, { area: lab, mode: lock } ]", "/doors/1"),
             ("name: hq/a, fire: true, doors: [ { mode: leave } ]", "/doors"),
             ("name: hq/a, doors: [ { area: lab, mode: lock }, { area: lab, mode: release } ]", "/doors/1"),
@@ -309,7 +323,8 @@ mod tests {
             ("name: a, started_by: [ { device: hq/panel, event: panic } ]", "/name"),
             ("name: hq/lockdown, doors: [ { area: lab, mode: lock } ]", "/doors"),
             ("name: lockdown, doors: [ { mode: lock } ], ended_by: { role: guard }", "/ended_by"),
-        ] {
+        ];
+        for (keys, pointer) in wrong.map(|(keys, pointer)| (keys.to_owned(), pointer)).into_iter().chain(large) {
             let errors = read(&format!("{{ kind: emergency-plan, {keys} }}")).unwrap_err();
             assert!(format!("{errors:?}").contains(&format!("{pointer}\"")), "{keys}: {errors:?}");
         }

@@ -14,6 +14,7 @@ use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::event::OwnEvent;
 use spalla_shared::id::{Actor, WorkItemId};
 use spalla_shared::resource::EmergencyPlan;
+use spalla_shared::resource::emergency_plan::AllClear;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -76,7 +77,9 @@ pub(super) fn send_messages(context: &mut ApplyContext, id: &str, was_drill: boo
 /// Replaces a question that has votes, so that these no longer count.
 pub(super) fn ask_for_all_clear(context: &mut ApplyContext, id: &str) {
     let Some(running) = context.state.emergencies.get(id).cloned() else { return };
-    let Some(ended_by) = &running.plan.ended_by else { return };
+    // No button reaches the mesh group.
+    let in_mesh = running.stand_in.as_ref().map(|_| AllClear { role: "guard".into(), approvals: None });
+    let Some(ended_by) = running.plan.ended_by.clone().or(in_mesh) else { return };
     let open = running.all_clear.as_ref().and_then(|item| context.state.work_items.get(item));
     if open.is_some_and(|item| item.votes.is_empty()) {
         return;
@@ -96,6 +99,16 @@ pub(super) fn ask_for_all_clear(context: &mut ApplyContext, id: &str) {
     all_clear::fit_open(context.state, &item);
     if let Some(running) = context.state.emergencies.get_mut(id) {
         running.all_clear = Some(item);
+    }
+}
+
+/// Nothing else could end these plans.
+pub(super) fn replace_lost_questions(context: &mut ApplyContext) {
+    let state = &*context.state;
+    let is_lost = |running: &&RunningPlan| running.all_clear.as_ref().is_some_and(|item| !state.work_items.contains_key(item));
+    let lost: Vec<Arc<str>> = state.emergencies.running.iter().filter(is_lost).map(|running| running.id.clone()).collect();
+    for id in lost {
+        ask_for_all_clear(context, &id);
     }
 }
 

@@ -135,6 +135,7 @@ pub(crate) fn follow_orders(context: &mut ApplyContext) -> bool {
     if !context.state.is_drill() {
         correct_announced_drills(context);
     }
+    announcement::replace_lost_questions(context);
     !context.events.is_empty()
 }
 

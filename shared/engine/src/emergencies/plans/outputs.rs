@@ -99,7 +99,10 @@ fn record_failure(context: &mut ApplyContext, device: &DeviceId) {
 
 /// One work item for each building, once all commands have their results.
 fn report_failures(context: &mut ApplyContext) {
-    if !context.state.emergencies.open_outputs.is_empty() {
+    // A restore ends effects without a result.
+    let State { emergencies, effects, .. } = &mut *context.state;
+    emergencies.open_outputs.retain(|id| effects.contains_key(id));
+    if !emergencies.open_outputs.is_empty() {
         return;
     }
     let failed = std::mem::take(&mut context.state.emergencies.failed_outputs);

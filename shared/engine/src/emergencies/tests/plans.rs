@@ -44,9 +44,12 @@ fn fire_in_zone(building: &mut Building, zone: &str) {
     building.apply(Command::Event { event, historical: false });
 }
 
+fn with_lockdown_flows(profile: &str) -> Building {
+    Building::with_flows(profile, &["lockdown", "end-lockdown"].map(|name| format!("config/site-flows/{name}.yaml")))
+}
+
 fn with_plans(plans: &str) -> Building {
-    let mut building =
-        Building::with_flows("turnstile", &["lockdown", "end-lockdown"].map(|name| format!("config/site-flows/{name}.yaml")));
+    let mut building = with_lockdown_flows("turnstile");
     building.declare(plans);
     building
 }
@@ -109,7 +112,7 @@ fn exits_open_and_a_fire_wins_and_each_plan_ends_alone_in_any_order_and_with_any
     for seed in 0..SEEDS {
         let mut random = StdRng::seed_from_u64(seed);
         let profile = ["turnstile", "shelly-strike"][(seed % 2) as usize];
-        let mut building = Building::new(profile);
+        let mut building = with_lockdown_flows(profile);
         for door in &DOORS[1..] {
             building.declare(&format!("{{ kind: device, id: {door}, profile: {profile} }}"));
             building.connect(door);
@@ -247,6 +250,9 @@ fn a_fire_during_its_drill_is_real_and_a_further_alarm_discards_the_votes() {
         building.apply(Command::WorkItem { id, action, by: Actor::user(guard), key: guard.into() });
         building.confirm_fire();
     }
+    // A question that is lost must not leave the doors released for good.
+    building.group.state.work_items.clear();
+    building.wait_s(1);
     assert_eq!(building.door(DOOR).0, Released);
     building.vote("all-clear");
     assert_eq!((building.door(DOOR).0, in_force(&building)), (Normal, vec![]));
@@ -309,4 +315,30 @@ fn an_output_stays_on_until_its_last_plan_ends_and_one_that_fails_is_a_task() {
     assert_eq!(building.take_commands(), ["resume"]);
     let site = building.group.state.work_items.values().map(|item| item.data.get("emergencySite").cloned());
     assert_eq!(site.collect::<Vec<_>>(), [Some(Value::from("hq"))]);
+}
+
+#[test]
+fn a_plan_is_refused_with_a_name_that_fits_nothing_and_beyond_its_limits() {
+    let mut building = with_plans(WARD);
+    let refusal = |building: &Building, text: &str| {
+        let resources = spalla_shared::resource::read(text).unwrap();
+        crate::declare::validation::deploy(&building.group.state, resources, Actor::system()).unwrap_err().message.to_string()
+    };
+    for (keys, expected) in [
+        ("doors: [ { area: wart, mode: lock } ]", "did you mean `ward`"),
+        ("started_by: [ { device: hq/panel, event: fire } ]", "use one of fire-confirmed"),
+        ("outputs: [ { device: hq/door-1, command: lockdown } ]", "is a door"),
+        ("outputs: [ { device: hq/panel, command: ring } ]", "has no command `ring`"),
+        ("starters: [ gaurd ]", "no one has the role `gaurd`"),
+        ("tell: [ { to: 'user:nemo' } ]", "not a declared person"),
+    ] {
+        let message = refusal(&building, &format!("{{ kind: emergency-plan, name: hq/a, {keys} }}"));
+        assert!(message.contains(expected), "{keys}: {message}");
+    }
+    let plan = building.group.state.emergency_plans["hq/infant"].clone();
+    building.group.state.emergency_plans.extend((1..2_000).map(|number| (format!("hq/p{number}").into(), plan.clone())));
+    assert!(refusal(&building, "{ kind: emergency-plan, name: hq/a }").contains("at most 2000"));
+    let reason = "a".repeat(501).into();
+    let long = EmergencyCommand::Start { plan: "infant".into(), reason, is_drill: false, by: Actor::user("anna"), key: "1".into() };
+    building.group.apply(Command::Emergency(long)).reply.unwrap_err();
 }

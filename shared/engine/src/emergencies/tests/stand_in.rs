@@ -29,7 +29,7 @@ struct Company {
 
 impl Company {
     fn new() -> Self {
-        let plans = format!("{}\n---\n{NEIGHBOUR}", file("config/plans/fire.yaml"));
+        let plans = format!("{}\n---\n{NEIGHBOUR}", file("config/plans/fire.yaml").replace("name: fire", "name: hq/fire"));
         let mut mesh = Harness::new(&[]);
         let texts = [file("config/profiles/turnstile.yaml"), file("config/profiles/fire-panel.yaml"), EQUIPMENT.into(), plans.clone()];
         let resources = resource::read(&texts.join("\n---\n")).unwrap();
