@@ -244,13 +244,39 @@ pub struct ModeReport {
     /// The gateway has lost contact to the group of the building, and reports what it knew last.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_stale: bool,
+    /// The gravest one. Absent from gateways before release 0.3.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub emergency: Option<ReportedEmergency>,
 }
 
 impl ModeReport {
-    /// Whether there is a lockdown or a fire release.
+    /// Whether there is a lockdown, a fire release or another emergency.
     pub fn is_in_force(&self) -> bool {
-        !self.lockdowns.is_empty() || !self.releases.is_empty()
+        !self.lockdowns.is_empty() || !self.releases.is_empty() || self.emergency.is_some()
     }
+}
+
+/// What is going on in a building. It names no person.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct ReportedEmergency {
+    /// `fire`, `lockdown`, or `plan` for any other emergency plan.
+    pub kind: String,
+    /// Of a `plan`.
+    pub title: Option<String>,
+    pub is_drill: bool,
+    /// Milliseconds since 1970, UTC.
+    #[schema(value_type = i64)]
+    pub since: Timestamp,
+    /// Null: it has no roll call, and no one has begun one.
+    pub roll_call: Option<ReportedRollCall>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
+pub struct ReportedRollCall {
+    pub people: u32,
+    pub safe: u32,
+    /// Marked as missing or as needing help.
+    pub sought: u32,
 }
 
 /// A lockdown or a fire release.

@@ -72,14 +72,16 @@ test("every page says which doors have confirmed a central lockdown, also after 
   await centre.save("fleet");
   for (const address of ["/visits", "/buildings", "/doors", "/doors/modes?site=tower"]) {
     await gus.open(address);
-    const banners = await gus.innerText("#lockdowns");
-    assert.ok(banners.includes("1 of 6 doors confirmed.") && OFFLINE.every((door) => banners.includes(door)), banners);
+    assert.match(await gus.innerText("#emergency"), /^LOCKDOWN · The Tower[^]*5 doors not confirmed/);
     await gus.save(address.match(/(\w+)(\?|$)/)[1]);
   }
+  await gus.click(".emergency-bar");
+  const situation = await gus.innerText("#situation");
+  assert.ok(situation.includes("1 of 6 doors confirmed.") && OFFLINE.every((door) => situation.includes(door)), situation);
 
   await company.devices["tower/panel"].event("fire-confirmed", { id: "fire" });
   await reports("tower", /Fire release[^]*1 of 6 doors confirmed/);
-  await gus.open("/buildings");
+  await gus.open("/");
   await gus.shows("The fire release has priority");
   await gus.save("fire");
   await gus.open("/muster/tower");
@@ -101,7 +103,7 @@ test("a lockdown that a guard has ended is not shown as locked, and a building t
   await centre.shows("1 of 3 buildings locked");
   await centre.save("ended-and-unknown");
   for (const [address, text] of [
-    ["/visits", "The state is unknown. Last report: 1 of 1 door confirmed."],
+    ["/doors?site=works", "The state is unknown. Last report: 1 of 1 door confirmed."],
     ["/doors?site=works", "Lockdown not confirmed: no current report"],
     ["/doors/works/entrance", "Lockdown not confirmed: no current report"],
   ]) {
@@ -127,12 +129,12 @@ test("buildings that are evacuated with another one say so, and one that is cut 
   await countTones(dan);
   await company.devices["tower/panel"].event("fire-confirmed", { id: "second fire" });
   await until("a guard without an alarm hears the evacuation", () => dan.evaluate(() => window.tones === 1));
-  assert.match(await dan.title(), /^⚠ Evacuation/);
-  await gus.open("/buildings");
-  await gus.shows("Evacuation of depot since");
+  assert.match(await dan.title(), /^⚠ Fire/);
+  await gus.open("/");
+  await gus.locator(".situation tr:has(.lucide-flame)", { hasText: "depot" }).waitFor();
   await gus.save("evacuation");
   await giveAllClear(gus, "All clear for re-entry?");
-  await until("no building is evacuated", async () => (await gus.reload(), !(await gus.innerText("#lockdowns")).includes("Evacuation")));
+  await until("no building is evacuated", async () => (await gus.open("/doors"), (await gus.locator(".situation tr:has(.lucide-flame)", { hasText: /depot|Tower/ }).count()) === 0));
   await until("the title of the tab is calm again", async () => !(await dan.title()).includes("⚠"));
   assert.equal(await dan.evaluate(() => window.tones), 1);
   await dan.context().close();
@@ -140,7 +142,6 @@ test("buildings that are evacuated with another one say so, and one that is cut 
 
 test("an evacuated building keeps its doors released while it is cut off, until its own guards end that", async () => {
   const dora = await company.hire("depot", "Dora Depot", "dora", "guard");
-  const banners = async () => (await dora.reload(), await dora.innerText("#lockdowns"));
   await company.devices["tower/panel"].event("fire-confirmed", { id: "third fire" });
   await dora.open("/doors?site=depot");
   await until("the door is released", async () => (await dora.reload(), (await dora.innerText("main")).includes("Release confirmed")), TIME);
@@ -148,7 +149,10 @@ test("an evacuated building keeps its doors released while it is cut off, until 
   await dora.open("/my-work");
   const question = "depot is cut off, so the all-clear of the evacuation cannot arrive.";
   await until("the guards are asked", async () => (await dora.reload(), (await dora.innerText("main")).includes(question)), TIME);
-  assert.match(await banners(), /Evacuation of depot since[^]*stay released[^]*1 of 1 door confirmed/);
+  await dora.click(".emergency-bar");
+  assert.match(await dora.innerText("#emergency"), /^FIRE · depot/);
+  await dora.shows("1 of 1 door confirmed");
+  await dora.open("/my-work");
   await dora.locator("main a", { hasText: question }).click();
   await dora.press("All clear");
   await dora.open("/doors?site=depot");

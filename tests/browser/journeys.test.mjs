@@ -290,14 +290,14 @@ test("a lockdown is shown on every page until it ends", async () => {
   assert.equal(await other.inputValue("#lockdown-reason"), "Somebody shouts", "a page that changes keeps what was typed");
   await until("reception sees it", async () => {
     await reception.open("/visits");
-    return (await reception.locator(".banner.bad", { hasText: "Drill" }).count()) === 1;
+    return (await reception.locator(".emergency-bar", { hasText: "Lockdown" }).count()) === 1;
   });
   await page.open("/doors?site=depot");
-  await page.locator("#lockdowns").getByRole("link", { name: "End" }).click();
+  await page.locator("#situation").getByRole("link", { name: "End" }).click();
   await hold(page, form.locator("button"));
   await until("it has ended", async () => {
     await reception.open("/visits");
-    return (await reception.locator(".banner.bad").count()) === 0;
+    return (await reception.locator(".emergency-bar").count()) === 0;
   });
 });
 

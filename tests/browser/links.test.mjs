@@ -27,7 +27,7 @@ const STARTS = {
   gus: ["/doors/hq/lock-orion/hold"],
   carla: ["/search?text=turnstile"],
   otto: ["/audit/file?search=turnstile"],
-  olga: ["/style", "/machine", "/flows/start?flow=spalla%2Fmaterial-pass", "/people/anna%40example.com/doors", "/doors/hq/lock-orion/connect", "/muster/hq/not-reached", "/flows/library/spalla%2Fvisitor"],
+  olga: ["/style", "/machine", "/flows/start?flow=spalla%2Fmaterial-pass", "/people/anna%40example.com/doors", "/doors/hq/lock-orion/connect", "/muster/hq/not-reached", "/emergency", "/flows/library/spalla%2Fvisitor"],
 };
 // The control centre reads its own pages, the console of a building, and the pages that these link to. The operator reads the rest.
 const OF_CONTROL_CENTRE = /^\/(fleet|events|reports|rollouts|meshes|operators|lockdowns|search|account|doors\?)/;

@@ -57,14 +57,15 @@ test("a lockdown refuses a valid pass, opens one door for responders, and is ext
   assert.equal(await gwen.evaluate("document.activeElement.id"), "lockdown-reason", "without a reason, the browser's hint stays at its field");
   await nina.open("/my-work");
   await decide(gwen, "soho", "Lock down", "A stranger in the stairwell", "1");
-  await nina.getByText("Lockdown at SoHo studio").waitFor();
+  await nina.getByText("Lockdown · SoHo studio").waitFor();
+  await nina.press("Other work");
   await gwen.shows("2 of 2 doors confirmed.");
   await tablet.getByText("The building is closed for now").waitFor();
   await gwen.save("lockdown");
   await nina.open("/");
   await nina.open(await nina.getByRole("link", { name: /^Zoë O'Neill/ }).first().getAttribute("href"));
   await office.staysClosed("soho/loft", pass, nina);
-  await nina.shows("Lockdown at SoHo studio");
+  assert.match(await nina.innerText("#emergency"), /^LOCKDOWN · SoHo studio/);
 
   const openings = office.openings;
   await gwen.open("/doors/soho/front");
@@ -74,12 +75,13 @@ test("a lockdown refuses a valid pass, opens one door for responders, and is ext
   assert.deepEqual(office.openings, { ...openings, "soho/front": openings["soho/front"] + 1 });
 
   // An end after midnight has its date in front.
-  const end = async () => (await gwen.innerText("#lockdowns")).match(/until (?:[\d-]+ )?(\d\d:\d\d)/)[1];
+  const end = async () => (await gwen.innerText("#situation")).match(/until (?:[\d-]+ )?(\d\d:\d\d)/)[1];
+  await gwen.open("/");
   const first = await end();
   await decide(gwen, "soho", "Extend by an hour", "The police are still here");
   await until("the end is later", async () => (await gwen.reload(), (await end()) !== first));
   await decide(gwen, "soho", "End the lockdown", "All clear");
-  await until("no page shows it", async () => (await nina.reload(), (await nina.innerText("#lockdowns")) === ""));
+  await until("no page shows it", async () => (await nina.reload(), (await nina.innerText("#emergency")) === ""));
   await office.opens("soho/loft", pass);
 });
 
@@ -90,37 +92,35 @@ test("a fire drill releases the doors, reaches staff and guests, and names who w
   await gwen.shows("This is a drill.");
   await nina.open("/my-work");
   await office.devices["soho/panel"].event("fire-confirmed", { id: "drill" });
-  await nina.getByText("Leave SoHo studio now").waitFor();
+  await nina.getByText("Leave the building now").waitFor();
   for (const person of [NINA, OMAR, ZOE]) assert.match((await office.mailbox.read(person, /^Drill: Fire alarm/)).text, /SoHo studio/);
-  await tablet.getByText("Fire alarm: leave the building now").waitFor();
+  await tablet.getByText("Leave the building now").waitFor();
   assert.deepEqual(await rollCall(gwen, "soho"), ["Omar Haddad", "Zoë O'Neill"]);
-  await gwen.shows("Gwen Ortiz (no e-mail address)");
-  await gwen.shows("1 of 2 doors confirmed.");
-  assert.match(await gwen.innerText("#lockdowns"), /Fire release at SoHo studio[^]*Not confirmed: The Loft \(no connection\)/);
+  await gwen.shows("1 not reached");
+  await gwen.locator("#emergency", { hasText: /Fire drill · SoHo studio.*1 door not confirmed/s }).waitFor();
   await gwen.save("roll-call");
   await gwen.setViewportSize(PHONE.viewport);
   await gwen.save("roll-call-phone");
   await gwen.open("/muster/soho/not-reached");
+  await gwen.shows("Gwen Ortiz");
   await gwen.save("not-reached-phone");
   await gwen.open("/doors");
   await gwen.save("fire-phone");
+  assert.match(await gwen.innerText("#situation"), /1 of 2 doors confirmed. Not confirmed: The Loft \(no connection\)/);
   assert.match(await gwen.locator(".door-row", { hasText: "Front door" }).innerText(), /Release confirmed\s+Unlocked/);
 
   // No door has seen Nina, who is in the building all the same.
   const desktop = nina.viewportSize();
   await nina.setViewportSize(PHONE.viewport);
   await nina.open("/");
-  const told = await nina.innerText("#lockdowns");
-  assert.match(told, /^Fire drill. Leave SoHo studio now./);
-  assert.ok(told.split(/\s+/).length <= 25, told);
+  assert.match(await nina.innerText(".frame"), /^FIRE DRILL · SoHo studio[^]*Leave the building now./);
   await nina.save("employee-phone");
   await nina.press("I need help");
   await nina.shows("The roll call shows that you need help.");
   assert.ok((await rollCall(gwen, "soho")).includes("Nina Park"));
   await nina.open("/");
   await nina.press("I am safe");
-  await nina.open("/");
-  await nina.shows("Do not go into SoHo studio before the all-clear.");
+  await nina.shows("Do not go back before the all-clear.");
   await nina.setViewportSize(desktop);
 
   await gwen.open("/muster/soho");
@@ -129,7 +129,7 @@ test("a fire drill releases the doors, reaches staff and guests, and names who w
   await hold(gwen, gwen.getByRole("button", { name: "Finish the roll call" }));
   await until("its report is offered", async () => (await gwen.reload(), gwen.getByRole("link", { name: "CSV file" }).isVisible()));
   assert.doesNotMatch(await giveAllClear(gwen, "All clear for re-entry?"), /Not seen/, "all were safe");
-  await until("the release has ended", async () => (await nina.reload(), (await nina.innerText("#lockdowns")) === ""));
+  await until("the release has ended", async () => (await nina.reload(), (await nina.innerText("#emergency")) === ""));
   await tablet.locator("#code").waitFor();
   await office.operator.open("/audit");
   await office.operator.open(await office.operator.locator(".visit-case h3 a").first().getAttribute("href"));

@@ -16,6 +16,9 @@ const WIDTH = 1280;
 const HEIGHT_MIN = 520;
 const MARGIN = 20;
 
+// emergency-screens.test.mjs takes these.
+const OF_EMERGENCIES = ["fire-employee.png", "fire-guard.png", "fire-warden.png", "start-emergency.png"];
+
 // Each opens its page, and returns the element with which the picture ends.
 const PICTURES = {
   "visit.png": async (page) => {
@@ -70,5 +73,5 @@ for (const [name, open] of Object.entries(PICTURES)) {
 
 test("the manual has these pictures and no others", () => {
   const found = readdirSync(new URL("..", IMAGES), { recursive: true }).filter((file) => file.endsWith(".png"));
-  assert.deepEqual(found.sort(), Object.keys(PICTURES).map((name) => `images/${name}`).sort());
+  assert.deepEqual(found.sort(), [...Object.keys(PICTURES), ...OF_EMERGENCIES].map((name) => `images/${name}`).sort());
 });

@@ -101,7 +101,7 @@ async fn a_lockdown_in_a_new_mesh_names_the_doors_that_it_has_not_locked() {
     let gwen = api.log_in("gwen").await;
     let started = gwen.post("/instances", &json!({ "form": "lockdown", "input": { "site": "soho", "reason": "A drill" } })).await;
     assert_eq!(started.status, 200, "{}", started.text);
-    until("every page names the door", async || {
+    until("the console names the door", async || {
         page(&gwen, "/doors", "en", None).await.contains("Not confirmed: <strong>soho&#x2f;front").then_some(())
     })
     .await;

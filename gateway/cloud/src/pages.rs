@@ -1,5 +1,6 @@
 //! The pages of the control plane, over its API as the other pages are over the API of a gateway.
 
+mod emergencies;
 mod lockdowns;
 mod rollout_forms;
 mod rollout_source;
@@ -70,7 +71,9 @@ async fn render(client: &Client, template: &str, mut values: Value) -> Result<Re
     let caller: Caller = client.caller().await?;
     let mut me = json!(caller);
     me["navigation"] = navigation(&me);
-    values["titles"] = json!(titles::by_id(&titles::buildings(client).await?));
+    let buildings = titles::buildings(client).await?;
+    me["shown_emergencies"] = json!(emergencies::rows(&buildings, &caller));
+    values["titles"] = json!(titles::by_id(&buildings));
     if let Some(zone) = &client.browser_zone {
         values["zone"] = json!(zone);
     }

@@ -17,6 +17,7 @@ pub mod declare;
 pub mod devices;
 pub mod effects;
 pub mod files;
+mod gravest_emergency;
 pub mod ingress;
 pub mod init;
 pub mod legacy;

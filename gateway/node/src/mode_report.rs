@@ -28,6 +28,7 @@ pub fn of(group: &GroupRef) -> Option<ModeReport> {
         confirmed: count(summary.confirmed),
         unconfirmed: summary.unconfirmed.iter().filter_map(door).collect(),
         is_stale,
+        emergency: None,
     })
 }
 

@@ -22,9 +22,10 @@ const REPORT_DELAY_MAX_MS: u64 = 10_000;
 /// The longest snooze, and a minute for clocks that differ.
 const SNOOZE_MAX_MS: u64 = 61 * 60_000;
 
-/// The open work items of `flows`, which have the tag `form: alarm`, each with its building.
+/// The open work items of `flows`, which have the tag `form: alarm`, and the calls for help, each with its building.
 pub fn in_state<'a>(state: &'a State, flows: &'a BTreeSet<FlowKey>) -> impl Iterator<Item = (SiteId, &'a WorkItem)> {
-    let alarms = state.open_work_items().filter(move |item| state.flow_of_work_item(item).is_some_and(|flow| flows.contains(flow)));
+    let is_of_flow = move |item: &WorkItem| state.flow_of_work_item(item).is_some_and(|flow| flows.contains(flow));
+    let alarms = state.open_work_items().filter(move |item| is_of_flow(item) || item.caller_for_help().is_some());
     alarms.filter_map(move |item| Some((state.building_of_work_item(item)?, item)))
 }
 
@@ -76,7 +77,7 @@ pub fn report(groups: &[GroupRef; 2], site: &SiteId, now: Timestamp) -> Option<A
     Some(AlarmReport { open, has_more: items.len() > REPORTED_MAX })
 }
 
-/// Whose card it was stays in the building.
+/// Whose card it was, or who needs help, stays in the building.
 fn describe(mesh: &State, item: &WorkItem, now: Timestamp) -> ReportedAlarm {
     let (WorkItemKind::Approval { question: text, .. } | WorkItemKind::Task { title: text, .. }) = &item.kind;
     let device = device_of(item);
@@ -86,7 +87,7 @@ fn describe(mesh: &State, item: &WorkItem, now: Timestamp) -> ReportedAlarm {
     ReportedAlarm {
         id: item.id.to_string(),
         alarm: kind_of(item).map(shorten),
-        text: shorten(text),
+        text: if item.caller_for_help().is_some() { "Somebody needs help".into() } else { shorten(text) },
         title: door.or(device.as_ref()).map(|id| shorten(mesh.device_title(id).unwrap_or(id.as_str()))),
         device: device.as_ref().map(|id| shorten(id.as_str())),
         zone: item.data.get("zone").and_then(|zone| zone.as_i64()),

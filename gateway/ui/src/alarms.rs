@@ -25,8 +25,6 @@ const FORM: &str = "alarm";
 const OPEN_MAX: usize = 50;
 /// Acknowledged alarms on one page.
 const PAGE_LEN: usize = 100;
-/// The first alarms, whose cards have all buttons.
-const FULL_CARDS: usize = 3;
 const SNOOZE_MINUTES: u32 = 10;
 
 pub fn routes() -> Router<Ui> {
@@ -38,8 +36,10 @@ pub fn routes() -> Router<Ui> {
 pub struct OpenAlarms {
     shown: Vec<OpenAlarm>,
     has_more: bool,
-    /// By alarm: to whom it can be forwarded.
-    colleagues: BTreeMap<String, Vec<Titled>>,
+    /// The one that is open. The others are rows.
+    chosen: Option<WorkItemId>,
+    /// To whom that one can be forwarded.
+    colleagues: Vec<Titled>,
     /// Devices that are known to have an alarm.
     #[serde(skip)]
     devices: BTreeSet<DeviceId>,
@@ -55,11 +55,12 @@ impl OpenAlarms {
         };
         let doors = page.data.iter().filter_map(|alarm| Some(DeviceId::new(&alarm.door.as_ref()?.id)));
         let devices = page.data.iter().filter_map(|alarm| alarm.device.clone()).chain(doors).collect();
-        Ok(Self { shown: page.data, has_more: page.next.is_some(), devices, ..Self::default() })
+        let chosen = page.data.first().map(|alarm| alarm.id.clone());
+        Ok(Self { chosen, shown: page.data, has_more: page.next.is_some(), devices, ..Self::default() })
     }
 
-    /// Of all buildings that the person sees and whose alarms this gateway has.
-    pub async fn of_all_buildings(client: &Client) -> Result<Self, ApiRefusal> {
+    /// Of all buildings that the person sees and whose alarms this gateway has. Unless `wanted` is among them, the first one is chosen.
+    pub async fn of_all_buildings(client: &Client, wanted: Option<&WorkItemId>) -> Result<Self, ApiRefusal> {
         let mut all = Self::default();
         for building in client.me().await?.open_alarms {
             let alarms = Self::read(client, building.site.as_str(), None).await?;
@@ -69,17 +70,27 @@ impl OpenAlarms {
         }
         all.shown.sort_by_key(|alarm| std::cmp::Reverse((danger_to_life(alarm.alarm.as_deref()), alarm.at)));
         all.has_more |= all.shown.len() > OPEN_MAX;
+        // The bar leads to the most urgent alarm, which need not be among the first.
+        if let Some(position) = all.shown.iter().position(|alarm| Some(&alarm.id) == wanted).filter(|position| *position >= OPEN_MAX) {
+            all.shown.swap(position, OPEN_MAX - 1);
+        }
         all.shown.truncate(OPEN_MAX);
-        for alarm in all.shown.iter().take(FULL_CARDS) {
-            // It may have ended meanwhile.
-            if alarm.may_answer == Some(true)
-                && let Some(site) = &alarm.site
-                && let Ok(details) = client.call_optional(ShowAlarm { site: site.to_string(), id: alarm.id.clone() }).await
-            {
-                all.colleagues.insert(alarm.id.to_string(), details.data.colleagues);
-            }
+        let Some(alarm) = all.shown.iter().find(|alarm| Some(&alarm.id) == wanted).or(all.shown.first()) else { return Ok(all) };
+        all.chosen = Some(alarm.id.clone());
+        // It may have ended meanwhile.
+        if alarm.may_answer == Some(true)
+            && let Some(site) = &alarm.site
+            && let Ok(details) = client.call_optional(ShowAlarm { site: site.to_string(), id: alarm.id.clone() }).await
+        {
+            all.colleagues = details.data.colleagues;
         }
         Ok(all)
+    }
+
+    /// The door or device of one of the shown alarms.
+    pub fn place_of(&self, id: &WorkItemId) -> Option<DeviceId> {
+        let alarm = self.shown.iter().find(|alarm| alarm.id == *id)?;
+        alarm.door.as_ref().map(|door| DeviceId::new(&door.id)).or_else(|| alarm.device.clone())
     }
 
     /// Whether one of the shown alarms is about this device or door.
@@ -235,12 +246,13 @@ async fn handle(client: Client, Path(id): Path<WorkItemId>, Form(form): Form<Han
         ("snooze", _) => AlarmStep::Snooze { minutes: SNOOZE_MINUTES },
         _ => return Err(ApiRefusal::new(spalla_api::ErrorCode::Invalid, "choose one of the buttons of the alarm").into()),
     };
-    // Whoever takes an alarm from the bar of another page needs the console next.
-    let is_shown = ["/doors", "/alarms"].iter().any(|start| client.address.starts_with(start)) && !client.address.ends_with("/handle");
-    let stays = is_shown || matches!(body, AlarmStep::Snooze { .. }) && !client.address.ends_with("/handle");
+    // Whoever takes an alarm needs the floor plan, the passages and the lockdown of its building next.
+    let is_taken = matches!(body, AlarmStep::Take | AlarmStep::TakeOver);
+    let stays = !is_taken && !client.address.ends_with("/handle");
+    let console = format!("/doors?site={}&alarm={}", segment(&form.site), segment(id.as_str()));
     match client.call(HandleAlarm { site: form.site.clone(), id, body }).await {
         Ok(_) if stays => Ok(Redirect::to(&client.address).into_response()),
-        Ok(_) => Ok(Redirect::to(&format!("/doors?site={}", segment(&form.site))).into_response()),
+        Ok(_) => Ok(Redirect::to(&console).into_response()),
         Err(refusal) => ended_or(refusal, &form.site),
     }
 }

@@ -3,7 +3,7 @@
 
 use super::error::{ApiRefusal, PageError};
 use super::form_responses::FormPage;
-use super::{templates, translations};
+use super::{emergency_list, templates, translations};
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, header};
@@ -109,7 +109,13 @@ impl Client {
         if let Some(first) = own.first().filter(|_| is_closed).map(|site| site["name"].clone()) {
             me["site"] = first;
         }
+        emergency_list::complete(&mut me);
         Ok(self.me.get_or_init(|| me))
+    }
+
+    /// The rows of the bar of an emergency.
+    pub(crate) async fn emergencies(&self) -> Result<Vec<Value>, ApiRefusal> {
+        Ok(emergency_list::list(self.whoami().await?, "shown_emergencies").to_vec())
     }
 
     /// Declares resources from YAML documents, or only checks them.

@@ -106,7 +106,7 @@ async fn open(client: Client, Path((site, name)): Path<(String, String)>, Form(f
     let input = json!({ "door": format!("{site}/{name}"), "command": form.command, "reason": form.reason.trim() });
     let body = NewInstance { form: Some("open-door".into()), input, key: Some(form.key), ..NewInstance::default() };
     let started = client.call(StartInstance { query: GroupQuery { group: None, site: Some(site.clone()) }, body }).await?.data;
-    let not_started = super::lockdown::not_started_query(&started);
+    let not_started = super::lockdown::not_started_query(&started.not_started);
     let run = started.instance.map(|id| id.to_string()).unwrap_or_default();
     Ok(Redirect::to(&format!("/devices/{}/{}?opening={}{not_started}", segment(&site), segment(&name), segment(&run))).into_response())
 }

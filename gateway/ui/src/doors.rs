@@ -5,7 +5,7 @@ use super::client::{Client, ROWS_PER_REQUEST};
 use super::door_modes::DoorModes;
 use super::error::ApiRefusal;
 use super::form_responses::At;
-use super::{PageError, Ui, lockdown, segment};
+use super::{PageError, Ui, emergencies, lockdown, segment};
 use axum::Router;
 use axum::extract::{Form, Path, Query};
 use axum::response::{IntoResponse, Redirect, Response};
@@ -17,7 +17,7 @@ use spalla_api::devices::floors::{FloorRow, ListFloors};
 use spalla_api::devices::list::{DeviceQuery, DeviceRow, ListDevices};
 use spalla_api::flows::instances::{InstanceQuery, ListInstances, ShowInstance};
 use spalla_api::{ErrorCode, PageQuery};
-use spalla_shared::id::{DeviceId, InstanceId};
+use spalla_shared::id::{DeviceId, InstanceId, WorkItemId};
 use spalla_shared::verb::Verb;
 
 /// Doors on one page of the grid.
@@ -35,8 +35,10 @@ struct ListQuery {
     site: Option<String>,
     search: String,
     after: Option<String>,
-    /// Number of the floor plan, from 0.
-    floor: usize,
+    /// Number of the floor plan, from 0. Default: that of `alarm`.
+    floor: Option<usize>,
+    /// The alarm that is open.
+    alarm: Option<WorkItemId>,
     /// Not empty: only refusals among the passages.
     refusals: String,
     /// The instance of a door that was opened from this page.
@@ -49,7 +51,7 @@ async fn console(client: Client, Query(query): Query<ListQuery>) -> Result<Respo
 
 async fn console_page(client: &Client, query: ListQuery, refused: Option<Value>) -> Result<Response, PageError> {
     let site = query.site.unwrap_or(client.me().await?.site.to_string());
-    let alarms = OpenAlarms::of_all_buildings(client).await?;
+    let alarms = OpenAlarms::of_all_buildings(client, query.alarm.as_ref()).await?;
     let doors = DeviceQuery {
         site: Some(site.clone()),
         kind: Some("door".into()),
@@ -61,7 +63,10 @@ async fn console_page(client: &Client, query: ListQuery, refused: Option<Value>)
     };
     let doors = client.call(ListDevices { query: doors }).await?;
     let floors = client.call(ListFloors { site: site.clone(), query: PageQuery::default() }).await?.data;
-    let marks = match floors.get(query.floor) {
+    let place = query.alarm.as_ref().and_then(|id| alarms.place_of(id));
+    let of_alarm = place.and_then(|place| floors.iter().position(|floor| floor.places.contains_key(&place)));
+    let shown_floor = query.floor.or(of_alarm).unwrap_or(0);
+    let marks = match floors.get(shown_floor) {
         Some(floor) => marks(client, &site, floor, &alarms).await?,
         None => Vec::new(),
     };
@@ -75,8 +80,9 @@ async fn console_page(client: &Client, query: ListQuery, refused: Option<Value>)
     let values = json!({
         "site": site, "search": query.search,
         "doors": { "data": rows, "next": doors.next, "unreachable": doors.unreachable, "total": doors.total, "totals": doors.totals },
-        "opening": opening, "refused": refused, "alarms": alarms, "floors": floors, "floor": query.floor, "marks": marks,
-        "modes": modes, "passages": passages, "only_refusals": !query.refusals.is_empty(),
+        "opening": opening, "refused": refused, "alarms": alarms, "floors": floors, "floor": shown_floor, "marks": marks,
+        "modes": modes, "passages": passages, "only_refusals": !query.refusals.is_empty(), "alarm": query.alarm,
+        "situation": emergencies::situation(client).await?,
     });
     client.page("pages/doors.html", values).await
 }
@@ -262,7 +268,7 @@ async fn open(client: Client, Form(form): Form<OpenForm>) -> Result<Response, Pa
     let back = if form.at_door.is_empty() { format!("{console}&") } else { format!("/doors/{}/{}?", segment(site), segment(name)) };
     match lockdown::start(&client, flow, site, input, form.key.clone()).await {
         Ok(started) => {
-            let not_started = lockdown::not_started_query(&started);
+            let not_started = lockdown::not_started_query(&started.not_started);
             let instance = started.instance.map(|id| id.to_string()).unwrap_or_default();
             Ok(Redirect::to(&format!("{back}opening={}{not_started}", segment(&instance))).into_response())
         }

@@ -48,12 +48,12 @@ async fn sign(client: Client, Path(token): Path<String>, Form(form): Form<Signat
 
 /// The pass that a flow has issued by itself. The link contains the code, so it needs no login and shows nothing else.
 async fn pass(client: Client, Path(token): Path<String>) -> Result<Response, PageError> {
-    let state = match client.call(ShowPass { token: token.clone() }).await {
-        Ok(found) => found.data.state,
-        Err(refusal) if refusal.status == 400 => "unknown".to_owned(),
+    let (state, guidance) = match client.call(ShowPass { token: token.clone() }).await {
+        Ok(found) => (found.data.state, found.data.guidance),
+        Err(refusal) if refusal.status == 400 => ("unknown".to_owned(), None),
         Err(refusal) => return Err(refusal.into()),
     };
     // A pass for tomorrow is shown, so that people can save it.
     let code = if matches!(&*state, "valid" | "not-yet" | "unconfirmed") { qr::picture(&token) } else { None };
-    client.public_page("pages/phone_pass.html", json!({ "code": code, "pass": { "state": state } })).await
+    client.public_page("pages/phone_pass.html", json!({ "code": code, "pass": { "state": state }, "guidance": guidance })).await
 }

@@ -34,6 +34,8 @@ mod devices;
 mod door_assistant;
 mod door_modes;
 mod doors;
+mod emergencies;
+mod emergency_list;
 #[cfg(test)]
 mod enter_tests;
 mod erasure;
@@ -152,6 +154,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(door_assistant::routes())
         .merge(door_modes::routes())
         .merge(doors::routes())
+        .merge(emergencies::routes())
         .merge(lockdown::routes())
         .merge(erasure::routes())
         .merge(floors::routes())
@@ -210,7 +213,10 @@ async fn home(client: Client) -> Result<Response, PageError> {
     let may = |verb: Verb| me.permissions.contains(&verb) || me.limited_permissions.contains(&verb);
     let may_mark = may(Verb::View) && may(Verb::Muster);
     let has_work = me.open_work_items != Some(0);
-    // Guards and operators are needed at their own pages, whose banner leads to the roll call.
+    if let Some(post) = emergencies::post_of(&me) {
+        return Ok(Redirect::to(&post).into_response());
+    }
+    // Wardens begin at the siren, which can sound before a panel confirms the fire.
     if may_mark
         && !may(Verb::Open)
         && !may(Verb::Mesh)

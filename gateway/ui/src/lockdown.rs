@@ -1,4 +1,4 @@
-//! Starts, extends and ends the lockdown of a building or of an area. Flows do that, so that policies apply.
+//! Starts and ends an emergency: the lockdown of a building or of an area, which is also extended here, or any emergency plan.
 
 use super::client::{Client, ROWS_PER_REQUEST};
 use super::error::ApiRefusal;
@@ -12,9 +12,11 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_api::access::areas::ListAreas;
 use spalla_api::access::door_modes::{DoorModeQuery, ShowDoorModes};
+use spalla_api::access::emergencies::{EmergencyEnd, EndEmergency, ListEmergencies, ListEmergencyPlans, NewEmergency, StartEmergency};
 use spalla_api::flows::GroupQuery;
-use spalla_api::flows::instance_start::{InstanceStarted, LockdownState, NewInstance, StartInstance};
+use spalla_api::flows::instance_start::{InstanceStarted, LockdownResult, LockdownState, NewInstance, StartInstance, UnstartedFlow};
 use spalla_api::{ErrorCode, PageQuery};
+use spalla_shared::resource::EmergencyPlan;
 use spalla_shared::verb::Verb;
 
 /// What one press of the button adds to a lockdown.
@@ -47,14 +49,29 @@ async fn page(client: &Client, site: &str, reason: &str, refused: Value) -> Resu
     }
     let query = DoorModeQuery { limit: Some(1), ..DoorModeQuery::default() };
     let doors = client.call_optional(ShowDoorModes { site: site.into(), query }).await.ok().map(|list| list.data);
-    client.page("pages/lockdown.html", json!({ "doors": doors, "site": site, "reason": reason, "areas": areas, "refused": refused })).await
+    // Without them, as at an older gateway, the page still offers the lockdown.
+    let mut running = client.call_optional(ListEmergencies {}).await.map(|list| list.data).unwrap_or_default();
+    let mut plans = client.call_optional(ListEmergencyPlans { site: site.into() }).await.map(|list| list.data).unwrap_or_default();
+    running.retain(|one| one.site.as_str() == site);
+    let is_calm = running.iter().all(|one| one.is_drill);
+    // A drill can turn real.
+    plans.retain(|plan| {
+        plan.may_start && !running.iter().any(|one| one.plan.as_ref() == Some(&plan.name) && !one.is_drill && one.area.is_none())
+    });
+    // A real lockdown has its own buttons, for each area.
+    running.retain(|one| one.plan.as_deref().is_some_and(|name| name != EmergencyPlan::LOCKDOWN || one.is_drill));
+    let values = json!({
+        "doors": doors, "site": site, "reason": reason, "areas": areas, "refused": refused, "plans": plans, "running_plans": running,
+        "is_calm": is_calm && running.is_empty(),
+    });
+    client.page("pages/lockdown.html", values).await
 }
 
 #[derive(Deserialize)]
 struct LockdownForm {
     site: String,
     reason: String,
-    /// `lockdown`; or `extend` or `end-lockdown`, with `:AREA` for that of an area.
+    /// `lockdown`; or `extend` or `end-lockdown`, with `:AREA` for that of an area; or `start`, `drill` or `end-plan`, with `:PLAN`.
     form: String,
     /// For `lockdown`. Empty: the whole building.
     #[serde(default)]
@@ -66,18 +83,28 @@ struct LockdownForm {
 }
 
 async fn submit(client: Client, Form(form): Form<LockdownForm>) -> Result<Response, PageError> {
-    let (done, not_done) = match form.form.split(':').next() {
-        Some("end-lockdown") => ("end-lockdown", "not-ended"),
-        Some("extend") => ("lockdown-extended", "not-extended"),
+    let (action, plan) = form.form.split_once(':').unwrap_or((&form.form, ""));
+    let (done, not_done) = match action {
+        "start" | "drill" => ("emergency-started", "plan-not-started"),
+        "end-plan" => ("emergency-ended", "plan-not-ended"),
+        "end-lockdown" => ("end-lockdown", "not-ended"),
+        "extend" => ("lockdown-extended", "not-extended"),
         _ => ("lockdown", "not-started"),
     };
-    let changed = change_lockdown(&client, &form).await;
-    let not_started = changed.iter().flatten().map(not_started_query).collect::<String>();
-    let redirect = |done: &str| Redirect::to(&format!("/doors?site={}&done={done}{not_started}", segment(&form.site))).into_response();
+    let is_of_plan = matches!(action, "start" | "drill" | "end-plan");
+    let changed = match is_of_plan {
+        true => change_plan(&client, &form, action, plan).await.map(Some),
+        false => change_lockdown(&client, &form).await.map(|started| started.map(|started| (started.lockdown, started.not_started))),
+    };
+    let not_started = changed.iter().flatten().map(|(_, flows)| not_started_query(flows)).collect::<String>();
+    // Somebody who only starts a plan has no console.
+    let has_console = client.me().await.map_or(true, |me| me.permissions.contains(&Verb::View));
+    let next = if has_console { "/doors" } else { "/emergency" };
+    let redirect = |done: &str| Redirect::to(&format!("{next}?site={}&done={done}{not_started}", segment(&form.site))).into_response();
     let mut refused = match changed {
         Ok(None) => return Ok(redirect(done)),
-        Ok(Some(InstanceStarted { lockdown: None, .. })) => return Ok(redirect("lockdown-requested")),
-        Ok(Some(InstanceStarted { lockdown: Some(result), .. })) => match result.state {
+        Ok(Some((None, _))) => return Ok(redirect("lockdown-requested")),
+        Ok(Some((Some(result), _))) => match result.state {
             LockdownState::Reached => return Ok(redirect(done)),
             LockdownState::Unknown => json!({ "outcome": "unknown", "result": result }),
             LockdownState::Waiting | LockdownState::Failed => json!({ "outcome": not_done, "result": result }),
@@ -91,9 +118,24 @@ async fn submit(client: Client, Form(form): Form<LockdownForm>) -> Result<Respon
     };
     refused["area"] = json!(form.area);
     refused["hours"] = json!(form.hours);
+    refused["plan"] = json!(is_of_plan.then_some(plan));
     let mut page = page(&client, &form.site, &form.reason, refused).await?;
     page.extensions_mut().insert(At(format!("/doors/lockdown?site={}", segment(&form.site))));
     Ok(page)
+}
+
+/// The result, unless the gateway is too old to report it, and the attached flows that have not started.
+type Changed = (Option<LockdownResult>, Vec<UnstartedFlow>);
+
+async fn change_plan(client: &Client, form: &LockdownForm, action: &str, plan: &str) -> Result<Changed, ApiRefusal> {
+    let (site, plan, reason) = (form.site.clone(), plan.to_owned(), form.reason.trim().to_owned());
+    let changed = if action == "end-plan" {
+        client.call(EndEmergency { site, plan, body: EmergencyEnd { reason, area: None } }).await?.data
+    } else {
+        let key = Some(format!("{}-{}", form.key, form.form));
+        client.call(StartEmergency { site, body: NewEmergency { plan, reason, is_drill: action == "drill", key } }).await?.data
+    };
+    Ok((Some(changed.result), changed.not_started))
 }
 
 /// `None`: there was nothing to do.
@@ -139,6 +181,6 @@ pub async fn start(client: &Client, form: &str, site: &str, input: Value, key: S
 }
 
 /// The end of the address of the page after a button, which then names the attached flows that have not started.
-pub fn not_started_query(started: &InstanceStarted) -> String {
-    started.not_started.iter().map(|one| format!("&not-started={}", segment(&one.flow))).collect::<Vec<_>>().concat()
+pub fn not_started_query(flows: &[UnstartedFlow]) -> String {
+    flows.iter().map(|one| format!("&not-started={}", segment(&one.flow))).collect::<Vec<_>>().concat()
 }

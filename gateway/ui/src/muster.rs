@@ -20,9 +20,7 @@ use spalla_api::access::muster::{
 use spalla_api::access::muster_reports::ListRollCallReports;
 use spalla_api::people::sessions::Caller;
 
-/// People whom the roll call names as not reached. Their own page has all.
-const NAMED_MAX: usize = 10;
-/// The order of the rows. People with the same state are in the order of their names.
+/// The order of the rows. People with the same state are in the order of their areas and names.
 const URGENT_FIRST: [&str; 4] = ["needs-help", "missing", "open", "safe"];
 
 pub fn routes() -> Router<Ui> {
@@ -60,7 +58,8 @@ async fn own_site(client: &Client) -> Result<String, ApiRefusal> {
 }
 
 fn is_evacuated(me: &Caller, site: &str) -> bool {
-    me.evacuations.iter().any(|evacuation| evacuation.site.as_str() == site)
+    me.emergencies.iter().any(|emergency| emergency.site.as_str() == site && emergency.has_roll_call)
+        || me.evacuations.iter().any(|evacuation| evacuation.site.as_str() == site)
         || me.door_modes.iter().any(|modes| modes.site.as_str() == site && !modes.releases.is_empty())
 }
 
@@ -82,6 +81,8 @@ struct Filter {
     /// `open`, the state of a mark, or empty: everybody.
     show: String,
     search: String,
+    /// As in the API.
+    only: String,
     after: Option<String>,
 }
 
@@ -94,17 +95,20 @@ struct Row<'l> {
 
 /// If everybody fits on one page, it has them all and hides some, so that a phone can search without a connection. Else the API selects.
 async fn show(client: Client, Path(site): Path<String>, Query(filter): Query<Filter>) -> Result<Response, PageError> {
-    let query = RollCallQuery { state: given(&filter.show), search: given(&filter.search), limit: None, after: filter.after };
+    let query = RollCallQuery {
+        state: given(&filter.show),
+        search: given(&filter.search),
+        only: given(&filter.only),
+        limit: None,
+        after: filter.after,
+    };
     let mut list = client.call(ShowRollCall { site: site.clone(), query: RollCallQuery::default() }).await?;
     let is_partial = list.data.people.len() < list.data.totals.people;
-    if is_partial && (query.state.is_some() || query.search.is_some() || query.after.is_some()) {
+    if is_partial && (query.state.is_some() || query.search.is_some() || query.only.is_some() || query.after.is_some()) {
         list = client.call(ShowRollCall { site: site.clone(), query: query.clone() }).await?;
     }
-    let not_reached = match &list.data.message {
-        Some(_) => client.call(ListNotReached { site: site.clone(), query: PageQuery { limit: Some(NAMED_MAX), after: None } }).await?.data,
-        None => Vec::new(),
-    };
     let mut people = std::mem::take(&mut list.data.people);
+    people.sort_by(|one, other| (one.area.is_none(), &one.area).cmp(&(other.area.is_none(), &other.area)));
     people.sort_by_key(|person| URGENT_FIRST.iter().position(|state| *state == person.mark.as_ref().map_or("open", |mark| &mark.state)));
     let is_calm = list.data.started_at.is_none() && !is_evacuated(&client.me().await?, &site);
     // A report that cannot be read must not hide the roll call.
@@ -117,7 +121,7 @@ async fn show(client: Client, Path(site): Path<String>, Query(filter): Query<Fil
     let rows: Vec<Row> = people.iter().map(|person| Row { person, shown: query.matches(person) }).collect();
     let values = json!({
         "site": site, "list": list.data, "rows": rows, "is_partial": is_partial, "stale": list.freshness.stale, "show": filter.show,
-        "search": filter.search, "not_reached": not_reached, "now": jiff::Timestamp::now().to_string(),
+        "search": filter.search, "only": filter.only, "now": jiff::Timestamp::now().to_string(),
         "last_report": last_report.and_then(|page| page.data.into_iter().next()),
     });
     client.page("pages/muster.html", values).await
@@ -144,7 +148,9 @@ struct MarkForm {
 async fn mark(client: Client, Path(site): Path<String>, Form(form): Form<MarkForm>) -> Result<Response, PageError> {
     let mark = MarkRequest { id: form.id, person: given(&form.person), name: given(&form.name), state: form.state, at: None };
     client.call(MarkInRollCall { site: site.clone(), body: MarksRequest { marks: vec![mark] } }).await?;
-    Ok(Redirect::to(&address(&site)).into_response())
+    // A call for help is also answered on the console.
+    let back = if client.address.starts_with("/doors") { client.address.clone() } else { address(&site) };
+    Ok(Redirect::to(&back).into_response())
 }
 
 /// Passes the marks of the element on. Its requests have only the cookie of the session, which the API does not accept for changes.

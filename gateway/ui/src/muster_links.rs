@@ -45,8 +45,9 @@ async fn show(client: Client, Path(token): Path<String>) -> Result<Response, Pag
 }
 
 async fn answer(client: Client, Path(token): Path<String>, Form(body): Form<SafeAnswer>) -> Result<Response, PageError> {
-    // The page says that the link has ended.
+    // The page that has the buttons shows the answer. That of the link says if it has ended.
     match client.call_if_served(AnswerSafeLink { token: token.clone(), body }).await {
+        Ok(Some(_)) if !client.address.starts_with("/safe/") => Ok(Redirect::to(&client.address).into_response()),
         Ok(_) => Ok(Redirect::to(&format!("/safe/{}", segment(&token))).into_response()),
         Err(refusal) => not_reached(&client, refusal, true).await,
     }

@@ -247,6 +247,7 @@ mod tests {
             is_witness: false,
             is_off_limits: false,
             lacks_gateway: false,
+            has_plans_to_start: false,
             gateway,
         };
         let template = r#"{% import "parts/doors.html" as part %}{{ part.elsewhere(depot, "/doors") }}"#;

@@ -65,6 +65,7 @@ pub const FILTERED: &[(&str, &str)] = &[
     ("ListDoorsOfPerson", "/access/people/anna/doors?all=true"),
     ("ListPassages", "/access/passages"),
     ("ListAreas", "/areas"),
+    ("ListRollCalls", "/muster"),
     ("ShowArea", "/areas/gates"),
     ("ListPools", "/pools"),
     ("ShowPool", "/pools/lockers"),
@@ -204,4 +205,4 @@ pub const PAGES: &str = "
     /buildings /doors /doors?site=plant /doors/plant/gate /doors/modes?site=plant /alarms /alarms?site=plant /muster /muster/plant /floors/plant
     /devices /devices/plant/gate /visits /visits/new /visits/INSTANCE /my-work /my-work/ITEM /requests /requests/INSTANCE /flows /flows/instances /flows/instances/INSTANCE
     /flows/instances/ENDED /access /access/passages /access/doors/plant/gate /access/people/anna /people /people/anna /audit /settings /kiosk
-    /doors/lockdown?site=plant /alarms/ALARM?site=plant /blocks";
+    /doors/lockdown?site=plant /alarms/ALARM?site=plant /blocks /emergency";

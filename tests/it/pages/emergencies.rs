@@ -81,7 +81,7 @@ async fn somebody_who_leaves_after_the_alarm_stays_on_the_roll_call_and_a_mark_l
     gate.publish_event("passed", &passage("in")).await.expect("acknowledged");
     wait_for(&gus, "/muster/hq", "Anna Host").await;
     panel.publish_event("fire-confirmed", &json!({ "id": "fire" })).await.expect("acknowledged");
-    wait_for(&gus, "/muster/hq", "Who is missing?").await;
+    wait_for(&gus, "/muster/hq", "emergency-bar is-fire").await;
     gate.publish_event("passed", &passage("out")).await.expect("acknowledged");
     wait_for(&gus, "/muster/hq", "Has left · Main gate").await;
 
@@ -102,7 +102,7 @@ async fn somebody_who_leaves_after_the_alarm_stays_on_the_roll_call_and_a_mark_l
     let items = node.api.get("/work-items?group=mesh").await;
     let all_clear = items.data().as_array().unwrap().iter().find(|item| item["kind"] == "approval").expect("the question");
     let page = gus.page(&format!("/my-work/{}", all_clear["id"].as_str().unwrap())).await;
-    assert!(page.contains("Ida Unlisted") && page.contains("One person is missing or needs help."), "{page}");
+    assert!(page.contains("Ida Unlisted") && page.contains("1 missing"), "{page}");
 }
 
 #[tokio::test]
@@ -184,19 +184,20 @@ async fn a_lockdown_names_the_doors_that_have_not_confirmed_it(gus: &Browser, fr
     press(gus, "lockdown", &[("area", "lobby")]).await;
     let command = front.next_command().await;
     let page = wait_for(gus, "/buildings", "0 of 1 door confirmed.").await;
-    assert!(page.contains("Lockdown of a part") && page.contains("Lockdown at Head office (Lobby)"), "{page}");
+    assert!(page.contains("Lockdown of a part") && page.contains("Lockdown</strong> · Head office (Lobby)"), "{page}");
     front.acknowledge(&command).await;
     press(gus, "lockdown", &[("hours", "1")]).await;
     let page = until("the front door has confirmed", async || {
         if let Ok(command) = tokio::time::timeout(std::time::Duration::from_millis(50), front.next_command()).await {
             front.acknowledge(&command).await;
         }
-        Some(gus.page("/visits").await).filter(|page| page.contains("1 of 3 doors confirmed."))
+        Some(gus.page("/doors").await).filter(|page| page.contains("1 of 3 doors confirmed."))
     })
     .await;
     let banner = between(&page, "Not confirmed:", "</p>");
     assert!(banner.contains("Back door</strong> (no connection)") && banner.contains("Yard door</strong> (only by hand)"), "{banner}");
     assert!(!banner.contains("Front door"), "{banner}");
+    assert!(gus.page("/visits").await.contains("2 doors not confirmed"));
     let buildings = gus.page("/buildings").await;
     assert!(buildings.contains("Lockdown not confirmed") && !buildings.contains("Locked down"), "{buildings}");
     assert!(gus.page("/doors/hq/back").await.contains("Lockdown not confirmed: no connection"));
@@ -256,13 +257,12 @@ async fn an_evacuation_message_reaches_everybody_or_names_them(node: &Node, gus:
     .await;
     let second = gus.page(&format!("/muster/hq/not-reached{}", more(&list))).await;
     assert!(gus.page(&format!("/muster/hq/not-reached{}", more(&second))).await.contains(&last));
-    let page = wait_for(gus, "/muster/hq", "Fire release at Head office").await;
+    let page = wait_for(gus, "/muster/hq", "Fire</strong> · Head office").await;
     let note = between(&page, "<p id=\"message\"", "</p>");
-    assert!(note.contains("sent to 2 of") && note.contains("Ben Porter (no e-mail address)") && note.contains("everybody"), "{note}");
+    assert!(note.contains("sent to 2 of") && note.contains("everybody"), "{note}");
+    assert!(page.contains(&format!("{} not reached", WITHOUT_ADDRESS + 1)) && list.contains("Ben Porter"), "{page}");
 
     assert!(!gus.page("/doors").await.contains("no flow releases it"));
-    let page = wait_for(gus, "/doors", "Evacuation of Head office").await;
-    assert!(page.contains("stay released until the all-clear for re-entry"), "{page}");
     until("one fire needs one all-clear", async || {
         let work = gus.page("/my-work").await;
         (work.contains("All clear for re-entry?") && !work.contains("All clear in Head office?")).then_some(())
@@ -282,6 +282,7 @@ async fn an_evacuation_message_reaches_everybody_or_names_them(node: &Node, gus:
     let marks = json!({ "marks": [{ "name": "Ida Unlisted", "state": "missing" }] });
     assert_eq!(node.api.post_with_retry("/muster/hq/marks", &marks).await.status, 200);
     press(gus, "lockdown", &[("hours", "8")]).await;
-    let page = wait_for(gus, "/muster/hq/message", "Lockdown at Head office").await;
+    wait_for(gus, "/doors", "Lockdown at Head office").await;
+    let page = gus.page("/muster/hq/message").await;
     assert!(page.contains("Leave the building"), "a fire outranks the lockdown: {page}");
 }

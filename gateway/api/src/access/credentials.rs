@@ -75,4 +75,7 @@ pub struct PassValidity {
     pub state: String,
     pub valid_from: Time,
     pub valid_until: Time,
+    /// What the visitor must do in an emergency.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guidance: Option<crate::access::guidance::Guidance>,
 }

@@ -8,6 +8,7 @@ pub mod credentials;
 pub mod door_control;
 pub mod door_modes;
 pub mod emergencies;
+pub mod guidance;
 pub mod muster;
 pub mod muster_links;
 pub mod muster_reports;

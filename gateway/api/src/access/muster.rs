@@ -4,11 +4,18 @@ use crate::Access::Needs;
 use crate::search_text::folded;
 use crate::{Data, Page, PageQuery, Read, Scope, Time, endpoints};
 use serde::{Deserialize, Serialize};
-use spalla_shared::id::GroupId;
+use spalla_shared::id::{GroupId, SiteId};
 use spalla_shared::verb::Verb;
 use utoipa::{IntoParams, ToSchema};
 
 endpoints! {
+    /// The totals of the roll calls in the buildings that have an emergency, of those that the caller sees and this gateway has a replica of.
+    ListRollCalls {
+        route: GET "/api/v1/muster",
+        response: Data<Vec<RollCallSummary>>,
+        access: Needs(Verb::View, Scope::Any),
+    }
+
     /// Everybody who may be at the site: people whose last passage was inwards, visitors who have arrived, and everybody with a mark in the current
     /// roll call. `freshness` is that of the site group.
     ShowRollCall {
@@ -70,6 +77,8 @@ pub struct RollCallQuery {
     pub state: Option<String>,
     /// Part of the name, the company, the host or the title of the door.
     pub search: Option<String>,
+    /// `not-reached`: those whom the evacuation message has not reached. `area:TITLE`: those who were last seen in this area.
+    pub only: Option<String>,
     /// Default and upper bound 5,000.
     pub limit: Option<usize>,
     /// `next` of the previous page.
@@ -77,12 +86,17 @@ pub struct RollCallQuery {
 }
 
 impl RollCallQuery {
-    /// Whether `state` and `search` hold. A page that has the whole list hides the others, and can show them without a connection.
+    /// Whether `state`, `search` and `only` hold. A page that has the whole list hides the others, and can show them without a connection.
     pub fn matches(&self, person: &MusterPerson) -> bool {
         let state = person.mark.as_ref().map_or("open", |mark| &mark.state);
         let texts = [Some(&person.name), person.company.as_ref(), person.host.as_ref(), person.door.as_ref().map(|door| &door.title)];
         let search = self.search.as_deref().map(|search| folded(search.trim()));
+        let is_in_subset = |only: &str| match only.strip_prefix("area:") {
+            Some(area) => person.area.as_deref() == Some(area),
+            None => person.not_reached.is_some(),
+        };
         self.state.as_deref().is_none_or(|wanted| wanted == state)
+            && self.only.as_deref().is_none_or(is_in_subset)
             && search.is_none_or(|search| texts.into_iter().flatten().any(|text| folded(text).contains(&search)))
     }
 }
@@ -111,6 +125,9 @@ pub struct MusterList {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
     pub totals: MusterTotals,
+    /// The areas in which people were last seen, by title.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub areas: Vec<MusterArea>,
     /// The newest evacuation message since the previous roll call, for 12 hours.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<MusterMessage>,
@@ -126,6 +143,24 @@ pub struct MusterList {
     /// Null until all gateways of the building know drills.
     #[serde(default)]
     pub is_drill: Option<bool>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct MusterArea {
+    pub title: String,
+    pub people: usize,
+    pub safe: usize,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct RollCallSummary {
+    pub site: SiteId,
+    pub people: usize,
+    pub safe: usize,
+    /// Marked as missing or as needing help.
+    pub sought: usize,
+    /// The first three of those. Who needs help comes first.
+    pub names: Vec<MusterPerson>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
@@ -178,6 +213,9 @@ pub struct MusterPerson {
     pub phone: Option<String>,
     /// Where the person was seen last; null for visitors who have not passed a door, and people whom a warden added.
     pub door: Option<MusterDoor>,
+    /// The title of the smallest area that has this door.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub area: Option<String>,
     pub since: Option<Time>,
     /// Was inside at the alarm or since, and has left. The person still needs a mark.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]

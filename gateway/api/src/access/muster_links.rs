@@ -4,7 +4,6 @@ use super::muster::NotReachedPerson;
 use crate::Access::{Needs, Public};
 use crate::{Data, Scope, endpoints};
 use serde::{Deserialize, Serialize};
-use spalla_shared::id::SiteId;
 use spalla_shared::verb::Verb;
 use utoipa::ToSchema;
 
@@ -66,17 +65,9 @@ pub struct SafeLinkView {
     pub is_drill: bool,
     /// `open`, `safe`, `needs-help` or `missing`.
     pub state: String,
-}
-
-/// A building that is evacuated or has a fire release, as one person needs it.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-pub struct Fire {
-    pub site: SiteId,
-    pub is_drill: bool,
-    /// As in a link. Null if the person is not on the roll call, or this gateway has no replica of it.
-    pub state: Option<String>,
-    /// The person answers with it at `/api/v1/safe/{token}`.
-    pub token: Option<String>,
+    /// Absent if the building has a roll call without an emergency.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guidance: Option<crate::access::guidance::Guidance>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

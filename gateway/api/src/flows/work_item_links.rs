@@ -85,6 +85,9 @@ pub struct LinkedWorkItem {
     pub is_evacuated: bool,
     /// Who answered what. Also set if the person has voted and others have not yet.
     pub answer: Option<LinkAnswer>,
+    /// For somebody without an account who is in a building with an emergency: what they must do.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guidance: Option<crate::access::guidance::Guidance>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

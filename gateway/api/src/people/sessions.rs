@@ -162,9 +162,9 @@ pub struct Caller {
     /// The buildings that a flow with the tag `form: evacuation` evacuates, until its all-clear.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub evacuations: Vec<RunningEvacuation>,
-    /// For a person: the buildings that people must leave. Those in which the person may be come first.
+    /// The gravest emergency of each building, and what it means for the caller. The one that concerns them most comes first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub fires: Vec<crate::access::muster_links::Fire>,
+    pub emergencies: Vec<crate::access::guidance::Guidance>,
     /// Absent while nothing has failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outages: Option<crate::mesh::overview::Outages>,
@@ -199,6 +199,9 @@ pub struct KnownSite {
     /// It has lost its last gateway, for example in a restore, and none of its devices is connected to another.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lacks_gateway: bool,
+    /// It has an emergency plan that the caller may start.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_plans_to_start: bool,
     /// Base URL of a gateway there, if it accepts remote connections.
     pub gateway: Option<String>,
 }

@@ -3,6 +3,7 @@
 
 use super::{Now, Timings};
 use crate::devices::telemetry::{Quality, Telemetry};
+use crate::gravest_emergency;
 use crate::ingress::log_offset::offset_between;
 use crate::mode_report;
 use crate::open_alarms;
@@ -207,7 +208,8 @@ impl SummarySource for TelemetrySource {
         counts.locked_since = locked_since(&self.groups[1].state().read());
         let is_here = |problem: &Problem| problem.site.as_ref().is_none_or(|site| *site == self.site);
         counts.problems = self.problems.latest().map(|all| all.into_iter().filter(is_here).take(PROBLEMS_MAX).collect());
-        counts.modes = mode_report::of(&self.groups[1]);
+        let emergency = gravest_emergency::report(&self.groups, &self.site);
+        counts.modes = mode_report::of(&self.groups[1]).map(|modes| ModeReport { emergency, ..modes });
         counts.alarms = open_alarms::report(&self.groups, &self.site, now);
         for view in self.telemetry.snapshot(now).into_values() {
             let live =

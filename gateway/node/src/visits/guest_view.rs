@@ -84,6 +84,7 @@ pub fn guest_view(mesh: &State, visit: &Visit, organisation: &str, now: Timestam
             .is_some_and(|(host, others)| host.at <= others.at && others.kind.is_sent()),
         answer: answer.map(|step| step.subject.as_deref().unwrap_or(step.kind.as_str()).to_owned()),
         emergency: None,
+        guidance: None,
         has_entered: journey.has_entered(),
         needs_reception: false,
         pass: pass_view(mesh, visit, now),

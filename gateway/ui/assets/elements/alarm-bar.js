@@ -9,7 +9,7 @@ const BEAT_S = 0.18;
 const REST_TIME = 3000;
 
 const notice = document.getElementById("alarm-notice");
-const banners = document.getElementById("lockdowns");
+const emergency = document.getElementById("emergency");
 const { classList } = document.documentElement;
 // Phones and tablets show only the notifications of a service worker.
 const canNotify = isSecureContext && "Notification" in window && !/Android|Mobile/.test(navigator.userAgent);
@@ -69,13 +69,13 @@ function waitForRest() {
 }
 
 function showTitle() {
-  const cause = (sounding ? notice?.firstElementChild : banners)?.getAttribute("data-title");
+  const cause = (sounding ? notice?.firstElementChild : emergency)?.getAttribute("data-title");
   document.title = cause ? `⚠ ${cause} – ${title}` : title;
 }
 
 /** @returns {string[]} */
 function evacuatedSites() {
-  return banners?.dataset.evacuated?.split(" ") ?? [];
+  return emergency?.dataset.evacuated?.split(" ") ?? [];
 }
 
 function updateEvacuations() {
@@ -83,12 +83,12 @@ function updateEvacuations() {
   evacuated = evacuatedSites();
   showTitle();
   isToneDue &&= evacuated.length > 0;
-  if (!banners || sounding) return;
+  if (!emergency || sounding) return;
   if (begun.length > 0 || evacuated.length === 0) notification?.close();
   if (begun.length === 0) return;
   isToneDue = true;
   sound();
-  notify(banners, null, begun.join(" "));
+  notify(emergency, null, begun.join(" "));
 }
 
 function update() {
@@ -114,7 +114,7 @@ function update() {
 
 if (notice) {
   new MutationObserver(update).observe(notice, { childList: true, subtree: true, attributeFilter: ["data-alarm"] });
-  if (banners) new MutationObserver(updateEvacuations).observe(banners, { attributeFilter: ["data-evacuated"] });
+  if (emergency) new MutationObserver(updateEvacuations).observe(emergency, { attributeFilter: ["data-evacuated"] });
   for (const kind of ["click", "keydown"]) document.addEventListener(kind, () => audio?.state === "suspended" && audio.resume());
   for (const kind of ["pointerdown", "pointermove"]) document.addEventListener(kind, () => classList.contains("bar-floats") && waitForRest());
   for (const kind of ["focus", "pagehide"]) window.addEventListener(kind, () => notification?.close());

@@ -48,7 +48,10 @@ class KioskScreen extends HTMLElement {
   async readPause() {
     try {
       const response = await fetch("/api/v1/kiosk", { signal: AbortSignal.timeout(2 * CHECK_INTERVAL) });
-      return response.ok ? ((await response.json()).data.pause ?? "") : null;
+      if (!response.ok) return null;
+      // As `data-pause` in parts/kiosk.html.
+      const { pause, guidance } = (await response.json()).data;
+      return guidance ? `${pause ?? "lockdown"} ${guidance.kind} ${guidance.since} ${guidance.is_drill ? "drill" : "real"}` : (pause ?? "");
     } catch {
       return null;
     }

@@ -39,7 +39,7 @@ class MusterList extends HTMLElement {
     this.forget(this.marks.filter((mark) => mark.sent && Date.parse(this.dataset.now) - (mark.sentAt ?? Date.parse(mark.at)) > LIST_LAG_MAX));
     this.batch = MARKS_PER_REQUEST;
     this.rows = this.querySelector("[data-rows]");
-    this.filter = { show: this.dataset.show, search: this.dataset.search };
+    this.filter = { show: this.dataset.show, search: this.dataset.search, only: this.dataset.only };
     // The page has only a part of the people, so the gateway searches and counts.
     this.isPartial = "partial" in this.dataset;
     this.opened = Date.now();
@@ -105,6 +105,11 @@ class MusterList extends HTMLElement {
       this.sort();
       this.choose({ show: tab.dataset.show });
     }
+    const subset = event.target.closest("a[data-only]");
+    if (subset && !this.isPartial) {
+      event.preventDefault();
+      this.choose({ only: subset.dataset.only === this.filter.only ? "" : subset.dataset.only });
+    }
     if (event.target.closest("[data-apply]")) this.arrange();
   }
 
@@ -134,7 +139,8 @@ class MusterList extends HTMLElement {
   isChosen(row) {
     const wanted = folded(this.filter.search.trim());
     const matches = [".name strong", ".seen"].some((part) => folded(row.querySelector(part).textContent).includes(wanted));
-    return matches && [row.dataset.state, ""].includes(this.filter.show);
+    const subsets = ["", `area:${row.dataset.area}`, "notReached" in row.dataset ? "not-reached" : ""];
+    return matches && subsets.includes(this.filter.only) && [row.dataset.state, ""].includes(this.filter.show);
   }
 
   isUsed() {
@@ -170,6 +176,7 @@ class MusterList extends HTMLElement {
     }
     const [all, safe] = ['""', "safe"].map((state) => Number(this.querySelector(`.counts [data-show=${state}] strong`).textContent));
     Object.assign(this.querySelector("progress"), { max: all || 1, value: safe });
+    for (const subset of this.querySelectorAll("a[data-only]")) subset.ariaCurrent = subset.dataset.only === this.filter.only ? "true" : null;
     const none = this.querySelector("[data-none]");
     if (none) none.hidden = rows.some((row) => !row.hidden);
   }
@@ -296,8 +303,11 @@ class MusterList extends HTMLElement {
     }
     for (const part of this.querySelectorAll("[data-part]")) {
       const next = list.querySelector(`[data-part=${part.dataset.part}]`);
-      if (next && !part.contains(document.activeElement)) Idiomorph.morph(part, next);
+      const isTouched = part.contains(document.activeElement) && part.dataset.part !== "subsets";
+      if (next && !isTouched) Idiomorph.morph(part, next);
     }
+    // No button would be left to end this filter.
+    if (this.filter.only && ![...this.querySelectorAll("a[data-only]")].some((subset) => subset.dataset.only === this.filter.only)) this.choose({ only: "" });
     const shown = new Set([...this.rows.children].map((row) => row.dataset.person));
     const isSame = shown.size === this.next.size && [...shown].every((person) => this.next.has(person));
     for (const [person, row] of this.next) {

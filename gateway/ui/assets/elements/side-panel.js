@@ -196,7 +196,7 @@ async function parse(response) {
  * @returns {Element | null}
  */
 function contentOf(page) {
-  page.querySelectorAll("main :is(#lockdowns, .page-only, .back)").forEach((part) => part.remove());
+  page.querySelectorAll("main :is(#guidance, .page-only, .back)").forEach((part) => part.remove());
   return page.querySelector("main");
 }
 

@@ -2,6 +2,7 @@
 
 pub mod all_clear;
 pub mod buttons;
+pub mod calls_for_help;
 pub(crate) mod drill;
 pub mod evacuation;
 pub mod evacuation_release;

@@ -8,7 +8,7 @@
 //! finish during an emergency ----------> who is missing or needs help begins the next roll call
 //! ```
 
-use super::drill;
+use super::{calls_for_help, drill};
 use crate::Rejection;
 use crate::command::{Accepted, MusterCommand, NewMark, Reply};
 use crate::core::context::ApplyContext;
@@ -88,6 +88,7 @@ pub(crate) fn handle_expiry(context: &mut ApplyContext) {
     }
     if context.state.roll_call.started_at.is_some() {
         finish(context, Actor::system(), None);
+        calls_for_help::withdraw_ended(context);
     } else {
         context.state.roll_call.messages.clear();
         context.state.roll_call.links = None;
@@ -119,6 +120,7 @@ fn finish_if_current(context: &mut ApplyContext, started_at: Timestamp, by: &Act
             if !context.state.door_modes.orders.is_empty() {
                 keep_sought(context, finished);
             }
+            calls_for_help::withdraw_ended(context);
             Ok(Accepted::Applied)
         }
     }
@@ -276,7 +278,8 @@ fn record(context: &mut ApplyContext, new: &NewMark, by: &Actor, visits: &LastVi
     if counts {
         let roll_call = &mut context.state.roll_call;
         roll_call.started_at.get_or_insert(now);
-        roll_call.marks.insert(new.person.clone(), mark);
+        let before = roll_call.marks.insert(new.person.clone(), mark).and_then(|before| before.state);
+        calls_for_help::mark_changed(context, &new.person, before);
         expire_at(context.state, Some(now.plus(IDLE_MAX_MS)));
     }
 }
@@ -335,7 +338,11 @@ fn last_visits<'a>(state: &State, people: impl IntoIterator<Item = &'a PersonId>
 /// A mark of an earlier day says nothing about this emergency.
 fn forget_old_marks(context: &mut ApplyContext) {
     let now = context.now;
+    let before = context.state.roll_call.marks.len();
     context.state.roll_call.marks.retain(|_, mark| now.since(mark.at) <= IDLE_MAX_MS);
+    if context.state.roll_call.marks.len() < before {
+        calls_for_help::withdraw_ended(context);
+    }
 }
 
 fn finish(context: &mut ApplyContext, by: Actor, not_seen: Option<&NotSeen>) -> RollCall {

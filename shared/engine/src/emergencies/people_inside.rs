@@ -5,7 +5,7 @@ use crate::core::log_offset::LogOffset;
 use crate::state::presence::LastSeen;
 use crate::state::shared_map::SharedMap;
 use crate::state::visit::Visit;
-use spalla_shared::id::{CredentialId, DeviceId, PersonId, SiteId};
+use spalla_shared::id::{CredentialId, DeviceId, InstanceId, PersonId, SiteId};
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -28,6 +28,13 @@ pub fn is_due(visit: &Visit, now: Timestamp) -> bool {
     !visit.state.has_ended() && visit.from.is_some_and(|from| from <= now) && visit.until.is_none_or(|until| now <= until)
 }
 
+/// The id under which the visitor is on the roll call.
+pub fn person_of_visit(state: &State, id: &InstanceId, visit: &Visit) -> PersonId {
+    let credential = visit.credential.as_ref().and_then(|id| state.credentials.get(&CredentialId::new(id)));
+    let holder = visit.journey.as_ref().map(|journey| &journey.visitor_id).or(credential.map(|credential| &credential.holder));
+    holder.cloned().unwrap_or_else(|| PersonId::from(format!("visit:{id}")))
+}
+
 impl Known {
     pub fn of(state: &State, site: &SiteId) -> Self {
         Self::new(state, state.presence.clone(), Self::visits_at(state, site, |_| true))
@@ -46,16 +53,11 @@ impl Known {
     }
 
     fn visits_at(state: &State, site: &SiteId, is_wanted: impl Fn(&PersonId) -> bool) -> BTreeMap<PersonId, Arc<Visit>> {
-        let person = |id: &str, visit: &Visit| {
-            let credential = visit.credential.as_ref().and_then(|id| state.credentials.get(&CredentialId::new(id)));
-            let holder = visit.journey.as_ref().map(|journey| &journey.visitor_id).or(credential.map(|credential| &credential.holder));
-            holder.cloned().unwrap_or_else(|| PersonId::from(format!("visit:{id}")))
-        };
         // Older visits neither put anybody on the list nor give a name to a mark.
         let is_recent = |visit: &Visit| !visit.state.has_ended() || state.time_of_day().since(visit.changed_at) < RECENT_MS;
         let of_site = state.visits.shared().filter(|(_, visit)| visit.site.as_ref() == Some(site) && is_recent(visit));
         let mut visits: Vec<(PersonId, &Arc<Visit>)> =
-            of_site.map(|(id, visit)| (person(id.as_str(), visit), visit)).filter(|(person, _)| is_wanted(person)).collect();
+            of_site.map(|(id, visit)| (person_of_visit(state, id, visit), visit)).filter(|(person, _)| is_wanted(person)).collect();
         // If somebody visits again, the visit counts for which they are here, else the one that is due, else the last one.
         visits.sort_by_key(|(_, visit)| (visit.state.is_present(), is_due(visit, state.time_of_day()), visit.changed_at));
         visits.into_iter().map(|(person, visit)| (person, in_log_time(state, visit))).collect()

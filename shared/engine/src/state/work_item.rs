@@ -11,6 +11,9 @@ use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
+/// `alarm` in the data of the work item about somebody who needs help in a roll call.
+pub const CALL_FOR_HELP: &str = "needs-help";
+
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct WorkItem {
     pub id: WorkItemId,
@@ -197,7 +200,13 @@ impl WorkItem {
     /// Whether its first message is an effect, which also reaches phones. The gateways mail all other work items.
     pub fn is_announced_by_effect(&self) -> bool {
         let is_called = self.timing.as_ref().is_some_and(|timing| timing.call_after_ms.is_some());
-        is_called || self.to.starts_with(recipient::DUTY) || self.outside_address().is_some()
+        is_called || self.to.starts_with(recipient::DUTY) || self.outside_address().is_some() || self.caller_for_help().is_some()
+    }
+
+    /// Who needs help, if it is that alarm of a roll call. A flow cannot cause one by its data.
+    pub fn caller_for_help(&self) -> Option<&str> {
+        let is_call = self.owner == Owner::Detached && self.data.get("alarm").and_then(Value::as_str) == Some(CALL_FOR_HELP);
+        if is_call { self.data.get("holder")?.as_str() } else { None }
     }
 
     /// The lines that are answered one by one, of `checks` or of `checklist`.

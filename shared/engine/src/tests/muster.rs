@@ -1,12 +1,14 @@
 use super::harness::{Harness, START};
 use crate::State;
 use crate::command::{Accepted, Command, MusterCommand, NewMark, RelayCommand, Reply};
+use crate::emergencies::calls_for_help::CALLS_MAX;
 use crate::emergencies::muster::{CHECKED_IN, MARKS_PER_COMMAND_MAX};
 use crate::fixture::{event, test_state};
 use crate::record::RecordBody;
 use crate::state::changes::Topic;
 use crate::state::muster::MarkState::{self, Missing, NeedsHelp, Safe};
 use crate::state::muster::NotSeen;
+use crate::state::presence::LastSeen;
 use crate::state::relay::RelayItem;
 use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::time::Timestamp;
@@ -220,4 +222,46 @@ fn a_flow_of_the_mesh_gets_the_times_of_a_roll_call_in_its_own_log() {
             assert_eq!(mesh.completed(&instance), expected.to_string(), "{kind} {state:?} {site_lead} {mesh_lead}");
         }
     }
+}
+
+/// The titles of the open calls for help.
+fn calls(harness: &Harness) -> Vec<&str> {
+    harness.state.open_work_items().filter(|item| item.caller_for_help().is_some()).map(|item| &**item.title()).collect()
+}
+
+#[test]
+fn a_call_for_help_is_one_alarm_until_the_person_is_no_longer_sought() {
+    let mut harness = site();
+    harness.at = Timestamp(START + 10 * MINUTE);
+    let seen = LastSeen { inside: true, site: "hq".into(), zone: None, device: "hq/stairs".into(), at: Timestamp(START), offset_ms: 0 };
+    harness.state.presence.insert("vera".into(), seen);
+    let open = ["vera needs help. Last door: hq/stairs"];
+    let steps = [
+        (Some(Missing), false),
+        (Some(NeedsHelp), true),
+        (Some(NeedsHelp), true),
+        (Some(Missing), true),
+        (Some(Safe), false),
+        (Some(NeedsHelp), true),
+        (None, false),
+    ];
+    for (minute, (state, is_open)) in (1..).zip(steps) {
+        mark(&mut harness, &[new_mark(&minute.to_string(), "vera", state, minute)]).unwrap();
+        assert_eq!(calls(&harness), &open[..usize::from(is_open)], "minute {minute}");
+        assert_eq!(harness.state.effects.len(), usize::from(is_open), "its message ends with it");
+    }
+    mark(&mut harness, &[new_mark("late", "vera", Some(NeedsHelp), 2)]).unwrap();
+    assert!(calls(&harness).is_empty(), "a mark that no longer counts raises nothing");
+
+    let crowd: Vec<NewMark> = (0..=CALLS_MAX).map(|number| format!("p{number}")).map(|id| new_mark(&id, &id, Some(NeedsHelp), 9)).collect();
+    mark(&mut harness, &crowd).unwrap();
+    assert_eq!((calls(&harness).len(), harness.state.roll_call.sought()), (CALLS_MAX, CALLS_MAX + 1));
+    let started_at = harness.state.roll_call.started_at.unwrap();
+    finish(&mut harness, started_at).unwrap();
+    assert!(calls(&harness).is_empty());
+
+    let mut released = site();
+    released.state.semantics = 3;
+    mark(&mut released, &[new_mark("1", "vera", Some(NeedsHelp), 0)]).unwrap();
+    assert!(calls(&released).is_empty());
 }

@@ -92,6 +92,9 @@ pub struct GuestView {
     /// `lockdown` or `evacuation`: nobody is to go in now.
     #[serde(default)]
     pub emergency: Option<String>,
+    /// What the visitor must do in an emergency. Only on their own page.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guidance: Option<crate::access::guidance::Guidance>,
     /// A door of the building has accepted the pass.
     #[serde(default)]
     pub has_entered: bool,

@@ -82,6 +82,9 @@ pub struct Kiosk {
     /// `evacuation` or `lockdown`: the tablet checks no one in or out.
     #[serde(default)]
     pub pause: Option<String>,
+    /// What the people in the building must do in an emergency.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guidance: Option<crate::access::guidance::Guidance>,
     /// Somebody receives visitors who name no host.
     #[serde(default)]
     pub has_reception: bool,

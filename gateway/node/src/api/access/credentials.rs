@@ -104,11 +104,14 @@ async fn check(
 }
 
 async fn pass(app: App, ShowPass { token }: ShowPass) -> Result<Data<PassValidity>, ApiError> {
-    let Checked { verified, state, .. } = read_token(&app, &token)?;
+    let Checked { verified, state, visit, .. } = read_token(&app, &token)?;
+    // A pass that was replaced may be in the hands of a stranger.
+    let visit = if matches!(state, "valid" | "unconfirmed" | "not-yet") { visit } else { None };
+    let guidance = visit.and_then(|id| super::guidance::of_visitor(&app, &id, &app.visits().find(&id)?));
     let (valid_from, valid_until) = (verified.valid_from.into(), verified.valid_until.into());
     // Its holder reads this without a login, and must not learn of a block.
     let state = if state == "blocked" { "revoked" } else { state };
-    Ok(Data { data: PassValidity { state: state.into(), valid_from, valid_until } })
+    Ok(Data { data: PassValidity { state: state.into(), valid_from, valid_until, guidance } })
 }
 
 struct Checked {

@@ -9,7 +9,7 @@ pub mod door_modes;
 pub mod emergencies;
 mod entitlements;
 pub(super) mod fire_readiness;
-pub(super) mod fires;
+pub(super) mod guidance;
 pub mod muster;
 pub mod muster_links;
 mod muster_reports;

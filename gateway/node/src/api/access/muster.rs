@@ -1,11 +1,13 @@
 //! The roll call of a site after an evacuation: everybody who may be inside, and the marks of the fire wardens.
 
+use super::emergencies::in_force;
 use crate::api::{App, Routes, pagination, propose_and_apply};
 use crate::auth::Principal;
+use crate::gravest_emergency;
 use crate::ingress::log_offset::offset_between;
 use spalla_api::access::muster::{
-    FinishRollCall, LabelRollCall, ListNotReached, MarkInRollCall, MarkRequest, MusterDoor, MusterLinks, MusterList, MusterMark,
-    MusterMessage, MusterPerson, MusterTotals, NotReachedPerson, RollCallChanged, ShowRollCall,
+    FinishRollCall, LabelRollCall, ListNotReached, ListRollCalls, MarkInRollCall, MarkRequest, MusterArea, MusterDoor, MusterLinks,
+    MusterList, MusterMark, MusterMessage, MusterPerson, MusterTotals, NotReachedPerson, RollCallChanged, RollCallSummary, ShowRollCall,
 };
 use spalla_api::search_text::folded;
 use spalla_api::{ApiError, Data, Page, Read, Time};
@@ -20,22 +22,51 @@ use spalla_engine::state::muster::{MarkState, NotSeen};
 use spalla_engine::{Accepted, Command};
 use spalla_shared::freshness::Freshness;
 use spalla_shared::id::{Actor, DeviceId, GroupId, PersonId, SiteId};
+use spalla_shared::resource::Area;
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
+use std::collections::BTreeMap;
 
 /// People in one response. More than in other lists, because wardens keep the whole list on their phones.
 const PEOPLE_LEN_MAX: usize = 5_000;
+/// People who are sought, in the summary of one roll call.
+const NAMES_MAX: usize = 3;
 /// The `state` that undoes a mark.
 const UNDONE: &str = "none";
 
 pub fn routes() -> Routes {
-    Routes::default().serve(show).serve(not_reached).serve(mark).serve(label).serve(finish)
+    Routes::default().serve(summaries).serve(show).serve(not_reached).serve(mark).serve(label).serve(finish)
+}
+
+async fn summaries(app: App, principal: Principal, _: ListRollCalls) -> Result<Data<Vec<RollCallSummary>>, ApiError> {
+    let viewed = principal.sites(&app.group.state().read(), Verb::View);
+    let mut data = Vec::new();
+    for (site, emergency) in gravest_emergency::by_site(in_force(&app)) {
+        let Ok(group) = app.loaded_group(&GroupId::of_site(&site)) else { continue };
+        if !viewed.contains(Some(&site)) {
+            continue;
+        }
+        let roll_call = read_roll_call(&app, &group, &site);
+        if !emergency.has_roll_call && roll_call.started_at.is_none() {
+            continue;
+        }
+        let (totals, mut sought) = (totals(&roll_call.entries), roll_call.entries);
+        sought.retain(|entry| matches!(state_of(entry), Some(MarkState::NeedsHelp | MarkState::Missing)));
+        sought.sort_by_key(state_of);
+        let mesh = app.group.state().read();
+        let names = sought.into_iter().take(NAMES_MAX).map(|entry| MusterPerson { phone: None, ..row(&mesh, entry) }).collect();
+        data.push(RollCallSummary { site, people: totals.people, safe: totals.safe, sought: totals.needs_help + totals.missing, names });
+    }
+    Ok(Data { data })
 }
 
 async fn show(app: App, principal: Principal, ShowRollCall { site, query }: ShowRollCall) -> Result<Read<MusterList>, ApiError> {
     if let Some(unknown) = query.state.as_deref().filter(|state| *state != "open" && MarkState::parse(state).is_none()) {
         let known = MarkState::ALL.map(MarkState::as_str).join(", ");
         return Err(ApiError::invalid(format!("invalid `state` `{unknown}`; use {known} or open")));
+    }
+    if let Some(unknown) = query.only.as_deref().filter(|only| *only != "not-reached" && !only.starts_with("area:")) {
+        return Err(ApiError::invalid(format!("invalid `only` `{unknown}`; use not-reached or area:TITLE")));
     }
     let site = SiteId::new(site);
     let may_mark = principal.decide(&app.group.state().read(), Verb::Muster, &Place::Site(site.clone())).is_ok();
@@ -81,6 +112,7 @@ pub(super) fn whole_list(app: &App, site: &SiteId) -> Result<Read<MusterList>, A
         is_without_marks: false,
         isolated,
         doors_offline_since,
+        areas: areas(&people),
         people,
         next: None,
         totals,
@@ -116,7 +148,7 @@ fn list_of_mesh(app: &App, site: &SiteId) -> Option<Read<MusterList>> {
 
 /// The row of one person, also if they have left. Thousands ask for theirs at once, so it does not build the list. `None`: nothing is
 /// known about them, as after their erasure.
-pub(super) fn own_row(app: &App, site: &SiteId, person: &PersonId) -> Result<Option<MusterPerson>, ApiError> {
+pub(in crate::api) fn own_row(app: &App, site: &SiteId, person: &PersonId) -> Result<Option<MusterPerson>, ApiError> {
     let group = app.local_group(&GroupId::of_site(site))?;
     let of_site = group.state().read().site_roll_call_of(site, person);
     let offset = offset_between(&group, &app.group);
@@ -142,17 +174,52 @@ pub(crate) fn people_at(mesh: &spalla_engine::State, site: &SiteId) -> Vec<Muste
 
 /// The rows, sorted by name, and the totals.
 fn list(mesh: &spalla_engine::State, entries: Vec<Entry>) -> (Vec<MusterPerson>, MusterTotals) {
-    let count = |state| entries.iter().filter(|entry| entry.mark.as_ref().and_then(|mark| mark.state) == state).count();
-    let totals = MusterTotals {
+    let (totals, areas) = (totals(&entries), areas_by_door(mesh));
+    let mut people: Vec<MusterPerson> = entries.into_iter().map(|entry| row(mesh, entry)).collect();
+    for person in &mut people {
+        person.area = person.door.as_ref().and_then(|door| areas.get(door.id.as_str())).map(|area| area.shown_title());
+    }
+    people.sort_by_cached_key(|person| position(&person.name, &person.id));
+    (people, totals)
+}
+
+fn state_of(entry: &Entry) -> Option<MarkState> {
+    entry.mark.as_ref()?.state
+}
+
+fn totals(entries: &[Entry]) -> MusterTotals {
+    let count = |state| entries.iter().filter(|entry| state_of(entry) == state).count();
+    MusterTotals {
         people: entries.len(),
         open: count(None),
         safe: count(Some(MarkState::Safe)),
         needs_help: count(Some(MarkState::NeedsHelp)),
         missing: count(Some(MarkState::Missing)),
-    };
-    let mut people: Vec<MusterPerson> = entries.into_iter().map(|entry| row(mesh, entry)).collect();
-    people.sort_by_cached_key(|person| position(&person.name, &person.id));
-    (people, totals)
+    }
+}
+
+/// The smallest area of each door, which says most about where somebody is.
+fn areas_by_door(mesh: &spalla_engine::State) -> BTreeMap<&str, &Area> {
+    let mut areas: Vec<&Area> = mesh.all_areas().collect();
+    areas.sort_by_key(|area| area.doors.len());
+    let mut by_door = BTreeMap::new();
+    for area in areas {
+        for door in &area.doors {
+            by_door.entry(door.as_str()).or_insert(area);
+        }
+    }
+    by_door
+}
+
+fn areas(people: &[MusterPerson]) -> Vec<MusterArea> {
+    let mut found = BTreeMap::new();
+    for person in people {
+        let Some(title) = &person.area else { continue };
+        let area = found.entry(title).or_insert_with(|| MusterArea { title: title.clone(), people: 0, safe: 0 });
+        area.people += 1;
+        area.safe += usize::from(person.mark.as_ref().is_some_and(|mark| mark.state == MarkState::Safe.as_str()));
+    }
+    found.into_values().collect()
 }
 
 /// A tab sorts before every letter and the space, so `Anna` comes before `Anna Berg`.
@@ -173,6 +240,7 @@ fn row(mesh: &spalla_engine::State, entry: Entry) -> MusterPerson {
         company: entry.company.as_deref().map(str::to_owned),
         host: entry.host.map(|host| mesh.person_name(&host)),
         door: entry.device.map(|device| door(mesh, &device)),
+        area: None,
         since: entry.since.map(Time),
         has_left: entry.has_left,
         mark,

@@ -298,5 +298,6 @@ fn view(app: &App, link: &SafeLink) -> Result<Data<SafeLinkView>, ApiError> {
     let title = app.group.state().read().declared_site(link.site.as_str()).map(|site| site.title.to_string());
     let building = title.filter(|title| !title.is_empty()).unwrap_or_else(|| link.site.to_string());
     let is_drill = is_drill(app, &link.site);
-    Ok(Data { data: SafeLinkView { name, building, is_drill, state: mark.map_or_else(|| "open".into(), |mark| mark.state) } })
+    let (state, guidance) = (mark.map_or_else(|| "open".into(), |mark| mark.state), super::guidance::at_site(app, &link.site));
+    Ok(Data { data: SafeLinkView { name, building, is_drill, state, guidance } })
 }

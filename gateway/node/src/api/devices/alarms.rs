@@ -1,7 +1,7 @@
 //! Open alarms: the work items of the flows with the tag `form: alarm`, each with its device, who handles it, and its picture.
 
 use super::cameras;
-use crate::api::access::titles;
+use crate::api::access::{muster, titles};
 use crate::api::flows::versions;
 use crate::api::pagination;
 use crate::api::sight::Sight;
@@ -188,7 +188,11 @@ fn camera_of(mesh: &State, item: &WorkItem) -> Option<DeviceId> {
     mesh.camera_of(&device_of(item)?)
 }
 
-fn person_of(app: &App, item: &WorkItem) -> Option<Titled> {
+fn person_of(app: &App, site: &SiteId, item: &WorkItem) -> Option<Titled> {
+    // It may be a visitor, or somebody whom a warden has added.
+    if let Some(Ok(Some(row))) = item.caller_for_help().map(|person| muster::own_row(app, site, &person.into())) {
+        return Some(Titled { id: row.id, title: row.name });
+    }
     if let Some(holder) = item.data.get("holder").and_then(|holder| holder.as_str()) {
         return Some(titles::person(&app.group.state().read(), holder));
     }
@@ -201,7 +205,7 @@ fn person_of(app: &App, item: &WorkItem) -> Option<Titled> {
 }
 
 fn row(app: &App, sight: &Sight, site: &SiteId, item: &WorkItem) -> OpenAlarm {
-    let person = person_of(app, item);
+    let person = person_of(app, site, item);
     let mesh = app.group.state().read();
     let may_answer = sight.may_answer(&mesh, item, Some(site));
     let (WorkItemKind::Approval { question: text, .. } | WorkItemKind::Task { title: text, .. }) = &item.kind;

@@ -130,6 +130,7 @@ async fn show(app: App, ShowWorkItemLink { token }: ShowWorkItemLink) -> Result<
                 is_evacuated,
                 is_locked_down,
                 answer,
+                guidance: None,
             }
         }
         None => {
@@ -155,6 +156,7 @@ async fn show(app: App, ShowWorkItemLink { token }: ShowWorkItemLink) -> Result<
                 is_evacuated: false,
                 is_locked_down: false,
                 answer,
+                guidance: None,
             }
         }
     };
@@ -163,6 +165,7 @@ async fn show(app: App, ShowWorkItemLink { token }: ShowWorkItemLink) -> Result<
 
 /// Only the form, and afterwards whether it was answered: no names of our people, and none of the flow's data.
 async fn show_to_outsider(app: &App, link: &WorkItemLink, open: Option<(GroupRef, Question)>) -> Result<LinkedWorkItem, ApiError> {
+    let mut address = open.as_ref().and_then(|(_, question)| question.item.outside_address()).map(str::to_owned);
     let work_item = open.map(|(group, Question { item, site, .. })| {
         let item = WorkItem { data: Value::Null, added: Vec::new(), not_by: Vec::new(), claimed_by: None, owner: Owner::Detached, ..item };
         work_items::row(&app.group.state().read(), group.id(), site, item)
@@ -170,7 +173,10 @@ async fn show_to_outsider(app: &App, link: &WorkItemLink, open: Option<(GroupRef
     let state = match &work_item {
         Some(_) => "open",
         None => match last_record(app, &link.work_item).await? {
-            Some(record) if record.known_action() == Some(AuditAction::WorkItemCompleted) => "answered",
+            Some(record) if record.known_action() == Some(AuditAction::WorkItemCompleted) => {
+                address = record.actor.as_str().strip_prefix(recipient::LINK).map(str::to_owned);
+                "answered"
+            }
             Some(_) => "withdrawn",
             None => return require_known(app, link).await.and(Err(invalid_link())),
         },
@@ -186,6 +192,7 @@ async fn show_to_outsider(app: &App, link: &WorkItemLink, open: Option<(GroupRef
         is_evacuated: false,
         is_locked_down: false,
         answer: None,
+        guidance: address.and_then(|address| crate::api::access::guidance::of_outsider(app, &address)),
     })
 }
 

@@ -1,7 +1,6 @@
 //! The change stream: one per page of the web interface. It reports what changed, so that the page reads again only what it shows.
 
 use super::live_feed::{FeedEvent, LogPositions, Subscription};
-use crate::api::access::fires;
 use crate::api::{App, Routes, streams};
 use crate::auth::Principal;
 use axum::http::HeaderMap;
@@ -9,7 +8,6 @@ use axum::response::sse::{Event, Sse};
 use serde_json::json;
 use spalla_api::content::Raw;
 use spalla_api::mesh::change_stream::{BeatEvent, StreamChanges};
-use spalla_api::mesh::overview::Outages;
 use spalla_api::{ApiError, ErrorCode};
 use spalla_engine::core::permission::{Place, Sites};
 use spalla_engine::state::changes::Topic;
@@ -35,8 +33,7 @@ async fn stream(app: App, (principal, headers): (Principal, HeaderMap), StreamCh
     })?;
     let mut beat = tokio::time::interval(BEAT_INTERVAL);
     beat.set_missed_tick_behavior(MissedTickBehavior::Skip);
-    let mut follower =
-        Follower { app: app.clone(), feed, beat, seen: BTreeMap::new(), pending: VecDeque::new(), warnings: Warnings::default() };
+    let mut follower = Follower { app: app.clone(), feed, beat, seen: BTreeMap::new(), pending: VecDeque::new() };
     follower.start_after(last.or(query.after));
     let changes = futures::stream::unfold(follower, |mut follower| async move {
         let change = follower.next().await?;
@@ -51,7 +48,7 @@ enum Change {
     Topics(Vec<(Option<SiteId>, Topic)>),
     Feed(Arc<FeedEvent>),
     Beat(BeatEvent),
-    /// The [`Warnings`] are different now.
+    /// The [warnings](super::warnings) are different now.
     Outages,
 }
 
@@ -102,34 +99,6 @@ struct Follower {
     /// Index up to which changes were reported, by group.
     seen: BTreeMap<GroupId, u64>,
     pending: VecDeque<Change>,
-    /// At the last beat.
-    warnings: Warnings,
-}
-
-/// What `/whoami` puts at the top of every page, whatever the roles of its reader.
-#[derive(Default, PartialEq)]
-struct Warnings {
-    outages: Option<Outages>,
-    fires: BTreeSet<SiteId>,
-    /// The building, and the area unless it is the whole one.
-    lockdowns: Vec<(SiteId, Option<String>)>,
-    lockdowns_elsewhere: Vec<SiteId>,
-}
-
-impl Warnings {
-    fn of(app: &App) -> Self {
-        let mut lockdowns = Vec::new();
-        for group in app.local_groups() {
-            let Some(site) = group.id().site() else { continue };
-            lockdowns.extend(group.state().read().areas_locked_down(&site).map(|area| (site.clone(), area.map(str::to_owned))));
-        }
-        Self {
-            outages: super::outages::of(app, &Sites::All),
-            fires: fires::buildings(app),
-            lockdowns,
-            lockdowns_elsewhere: app.lockdowns_elsewhere(),
-        }
-    }
 }
 
 impl Follower {
@@ -154,10 +123,8 @@ impl Follower {
                 return Some(change);
             }
             tokio::select! {
-                _ = self.beat.tick() => {
-                    self.report_warnings();
-                    return Some(Change::Beat(self.beat_event()));
-                }
+                _ = self.beat.tick() => return Some(Change::Beat(self.beat_event())),
+                changed = self.feed.warnings.changed() => return changed.ok().map(|()| Change::Outages),
                 changed = self.feed.log.changed() => {
                     changed.ok()?;
                     let positions = self.feed.log.borrow_and_update().clone();
@@ -179,14 +146,6 @@ impl Follower {
             topics.extend(position.changes.since(seen).map(|topic| (group.site(), topic)));
         }
         self.pending.push_back(Change::Topics(topics));
-    }
-
-    fn report_warnings(&mut self) {
-        let warnings = Warnings::of(&self.app);
-        if warnings != self.warnings {
-            self.warnings = warnings;
-            self.pending.push_back(Change::Outages);
-        }
     }
 
     fn beat_event(&self) -> BeatEvent {

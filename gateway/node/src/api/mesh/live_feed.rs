@@ -3,10 +3,12 @@
 //!
 //! ```text
 //! applied entries of each group (at most 4 times per second) --> LogPosition --.
+//! outages and emergencies (once per second) ------------------> Warnings ------+
 //! telemetry of this gateway  ---------------------------------> DeviceChange --+-> each stream
 //! telemetry of other gateways, by mesh RPC -------------------> DeviceChange --'
 //! ```
 
+use super::warnings::Warnings;
 use crate::api::App;
 use crate::api::devices::remote::{CHANGES_LEN_MAX, DeviceChanges};
 use crate::api::devices::states::{is_online, states_of};
@@ -31,6 +33,8 @@ pub const STREAMS_MAX: usize = 400;
 const DEVICE_CHANGES_MAX: usize = 4_096;
 /// Minimum interval between two notifications of topics.
 const TOPICS_INTERVAL: Duration = Duration::from_millis(250);
+/// An outage begins without an entry in a log, so the warnings are polled.
+const WARNINGS_INTERVAL: Duration = Duration::from_secs(1);
 /// How often the list of groups and gateways is read again.
 const MEMBERS_INTERVAL: Duration = Duration::from_secs(5);
 /// Delay before the next request to a gateway that did not answer.
@@ -59,6 +63,7 @@ pub enum FeedEvent {
 pub struct LiveFeed {
     streams: watch::Sender<usize>,
     log: watch::Sender<Arc<LogPositions>>,
+    warnings: watch::Sender<Warnings>,
     events: broadcast::Sender<Arc<FeedEvent>>,
     is_running: AtomicBool,
 }
@@ -67,6 +72,7 @@ pub struct LiveFeed {
 pub struct Subscription {
     feed: Arc<LiveFeed>,
     pub log: watch::Receiver<Arc<LogPositions>>,
+    pub warnings: watch::Receiver<Warnings>,
     pub events: broadcast::Receiver<Arc<FeedEvent>>,
 }
 
@@ -81,6 +87,7 @@ impl Default for LiveFeed {
         Self {
             streams: watch::Sender::new(0),
             log: watch::Sender::default(),
+            warnings: watch::Sender::default(),
             events: broadcast::Sender::new(DEVICE_CHANGES_MAX),
             is_running: AtomicBool::new(false),
         }
@@ -99,10 +106,15 @@ impl LiveFeed {
             return None;
         }
         self.log.send_if_modified(|log| std::mem::replace(log, Arc::new(log_positions(app))) != *log);
+        let mut warnings = self.warnings.subscribe();
+        // They may have begun after the page was loaded.
+        if *warnings.borrow() != Warnings::default() {
+            warnings.mark_changed();
+        }
         if !self.is_running.swap(true, Ordering::AcqRel) {
             tokio::spawn(essential::task("live feed", self.clone().run(app.clone())));
         }
-        Some(Subscription { feed: self.clone(), log: self.log.subscribe(), events: self.events.subscribe() })
+        Some(Subscription { feed: self.clone(), log: self.log.subscribe(), warnings, events: self.events.subscribe() })
     }
 
     /// Runs until there are no streams.
@@ -112,6 +124,7 @@ impl LiveFeed {
             tokio::select! {
                 _ = streams.wait_for(|streams| *streams == 0) => {}
                 () = self.watch_log(&app) => {}
+                () = self.watch_warnings(&app) => {}
                 () = self.watch_local_devices(&app) => {}
                 () = self.watch_remote_devices(&app) => {}
             }
@@ -144,6 +157,14 @@ impl LiveFeed {
                     () = tokio::time::sleep_until(members_changed) => break,
                 }
             }
+        }
+    }
+
+    async fn watch_warnings(&self, app: &App) {
+        loop {
+            let current = Warnings::of(app);
+            self.warnings.send_if_modified(|warnings| std::mem::replace(warnings, current) != *warnings);
+            tokio::time::sleep(WARNINGS_INTERVAL).await;
         }
     }
 

@@ -9,6 +9,7 @@ pub mod outages;
 pub mod overview;
 pub mod spares;
 pub mod status;
+mod warnings;
 
 use super::Routes;
 

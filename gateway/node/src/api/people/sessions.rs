@@ -1,7 +1,7 @@
 //! Sessions of people: login, logout, and what the caller may do.
 
 use crate::api::access::door_modes::site_modes;
-use crate::api::access::fires;
+use crate::api::access::{emergencies::may_start, guidance};
 use crate::api::flows::pools;
 use crate::api::flows::versions;
 use crate::api::resources::organisation::brand_of;
@@ -89,7 +89,7 @@ async fn whoami(app: App, principal: Principal, _: WhoAmI) -> Result<Data<Caller
     let urgent_alarm = if open_alarms.is_empty() { None } else { crate::api::devices::alarms::most_urgent(&app, &sight) };
     let local: BTreeSet<SiteId> = app.loaded_sites();
     let open_work_items = principal.person().map(|_| open_work_items(&app, &sight));
-    let fires = principal.person().map(|person| fires::of_person(&app, person)).unwrap_or_default();
+    let emergencies = guidance::of_caller(&app, &principal);
     let lockdowns_elsewhere = app.lockdowns_elsewhere().into_iter().filter(|site| own_sites.contains(Some(site))).collect();
     let sites_elsewhere = app.sites_elsewhere(|site| own_sites.contains(Some(site)));
     let state = app.group.state().read();
@@ -124,14 +124,14 @@ async fn whoami(app: App, principal: Principal, _: WhoAmI) -> Result<Data<Caller
         organisation: app.config.organisation.clone(),
         mesh: app.config.mesh.clone(),
         site: app.config.site.clone(),
-        sites: sites(&state, &local, &own_sites),
+        sites: sites(&state, &principal, &local, &own_sites),
         lockdowns_elsewhere,
         sites_elsewhere,
         lockdowns,
         door_modes,
         outages,
         evacuations: evacuations(&state).into_iter().map(|(site, since)| RunningEvacuation { site, since: since.into() }).collect(),
-        fires,
+        emergencies,
         open_alarms,
         urgent_alarm,
     };
@@ -139,13 +139,15 @@ async fn whoami(app: App, principal: Principal, _: WhoAmI) -> Result<Data<Caller
 }
 
 /// `local`: the sites of whose groups this gateway has a replica.
-fn sites(state: &spalla_engine::State, local: &BTreeSet<SiteId>, own: &Sites) -> Vec<KnownSite> {
+fn sites(state: &spalla_engine::State, principal: &Principal, local: &BTreeSet<SiteId>, own: &Sites) -> Vec<KnownSite> {
     let names: Vec<String> = state.listed_sites().iter().map(ToString::to_string).collect();
     let awaiting: BTreeSet<&SiteId> =
         state.sites_awaiting_gateway().filter(|site| state.devices_at(site).all(|known| known.attached.is_none())).collect();
     let site = |name: &String| {
         let declared = state.declared_site(name.as_str());
+        let id = SiteId::new(name);
         KnownSite {
+            has_plans_to_start: state.plans_at(&id).into_iter().any(|plan| may_start(state, principal, plan, &id)),
             name: name.clone(),
             title: declared.map(|site| site.title.to_string()),
             time_zone: declared.map(|site| site.time_zone.to_string()),
@@ -169,7 +171,7 @@ fn open_work_items(app: &App, sight: &Sight) -> usize {
     app.local_groups().iter().map(count).sum()
 }
 
-/// Sites with open alarms, which are running instances of flows with the tag `form: alarm`.
+/// Sites with open alarms, which are running instances of flows with the tag `form: alarm`, and calls for help.
 fn open_alarms(app: &App) -> Vec<OpenAlarmCount> {
     let (flows, mut counts) = (versions::with_form(app, "alarm"), BTreeMap::<SiteId, usize>::new());
     for group in app.local_groups() {
@@ -177,17 +179,24 @@ fn open_alarms(app: &App) -> Vec<OpenAlarmCount> {
         for instance in state.open_instances().filter(|instance| flows.contains(&instance.flow)) {
             *counts.entry(state.building_of_instance(&instance.id).unwrap_or_else(|| app.config.site.clone())).or_default() += 1;
         }
+        let calls = state.open_work_items().filter(|item| item.caller_for_help().is_some());
+        for site in calls.filter_map(|item| state.building_of_work_item(item)) {
+            *counts.entry(site).or_default() += 1;
+        }
     }
     counts.into_iter().map(|(site, count)| OpenAlarmCount { site, count }).collect()
 }
 
-/// The sites with a lockdown or a fire release.
+/// The sites with an emergency.
 fn door_modes(app: &App) -> Vec<SiteModes> {
     let of_site = |group: &GroupRef| {
         let (site, is_stale) = (group.id().site()?, app.site_freshness(group).stale);
-        Some(site_modes(&group.state().read(), &site, is_stale))
+        let state = group.state().read();
+        let modes = site_modes(&state, &site, is_stale);
+        let is_in_force = !modes.lockdowns.is_empty() || !modes.releases.is_empty() || !state.emergencies().is_empty();
+        is_in_force.then_some(modes)
     };
-    app.local_groups().iter().filter_map(of_site).filter(|modes| !modes.lockdowns.is_empty() || !modes.releases.is_empty()).collect()
+    app.local_groups().iter().filter_map(of_site).collect()
 }
 
 /// The lockdowns of whole buildings: every page shows them.

@@ -46,7 +46,6 @@ lockdown-of-mesh-help = Ihr Ablauf riegelt kein Gebäude ab: Er sendet nur Befeh
 work-doors-released = Feuer. Diese Türen haben nicht bestätigt, dass sie freigegeben sind. Öffnen Sie sie von Hand:
 work-doors-locked_down = Abriegelung. Diese Türen haben nicht bestätigt, dass sie verriegelt sind. Verriegeln Sie sie von Hand:
 work-doors-normal = Diese Türen haben die Rückkehr zum Normalbetrieb nicht bestätigt. Prüfen Sie sie:
-lockdown-not-locked = Nicht verriegelt: { $doors }
 lockdown-until = bis { $time }
 
 # Fehler

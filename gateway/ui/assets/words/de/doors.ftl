@@ -22,7 +22,6 @@ hold-help = Halten Sie die Taste eine Sekunde lang. Mit der Tastatur drücken Si
 confirm-again = Zur Bestätigung noch einmal drücken
 site-choose = Gebäude
 site-all = Alle Gebäude
-release-since = Brandfreigabe in { $site } seit { $time }
 lockdown-part = Teil des Gebäudes
 lockdown-whole = Das ganze Gebäude
 lockdown-extend = Um eine Stunde verlängern
@@ -48,15 +47,11 @@ modes-last-report = Letzte Meldung, { $time }:
 modes-last-known = Der Zustand ist unbekannt. Letzte Meldung:
 doubt-stale = keine aktuelle Meldung
 evacuation-title = Räumung
-evacuation-since = Räumung von { $site } seit { $time }
-evacuation-end = Die Türen bleiben bis zur Entwarnung der Räumung freigegeben. Die Einsatzleitung, meist der Wachdienst, erhält diese Aufgabe, wenn alle, die beim Alarm im Gebäude waren, als in Sicherheit markiert sind, oder nach der Suche nach den übrigen.
 modes-sought = { $count ->
     [one] Eine Person wird vermisst oder braucht Hilfe.
    *[other] { $count } Personen werden vermisst oder brauchen Hilfe.
 }
-evacuation-who = Wer fehlt?
 evacuation-cut-off = { $site } hat keine Verbindung, die Entwarnung der Räumung kann nicht ankommen. Räumung in diesem Gebäude beenden?
-evacuation-doors = Hier ist nicht bestätigt, dass die Türen offen sind. Für Türen ohne Antwort erhalten die Räumungshelfer eine Aufgabe.
 door-rules-suspended = Während der Abriegelung lässt hier keine Regel und kein Pass jemanden ein. Das tun nur Notfallausweise.
 modes-none = Keine Abriegelung.
 modes-stale = Dieses Gateway hat keinen aktuellen Stand des Gebäudes. Die Liste kann veraltet sein.
@@ -142,4 +137,4 @@ lockdown-end = Abriegelung von { $site } beenden
 done-lockdown = Die Abriegelung ist in Kraft. Diese Seite zeigt, welche Türen schon verriegelt sind.
 done-end-lockdown = Die Abriegelung ist beendet.
 button-flows-not-started = Diese Abläufe gehören zur Schaltfläche, und ihr Start ist nicht bestätigt: { $flows }. Erledigen Sie von Hand, was sie getan hätten.
-done-lockdown-requested = Das Gebäude hat die Anforderung, aber sein Gateway ist zu alt, um das Ergebnis zu melden. Ein roter Hinweis zeigt jede geltende Abriegelung.
+done-lockdown-requested = Das Gebäude hat die Anforderung, aber sein Gateway ist zu alt, um das Ergebnis zu melden. Die Leiste oben zeigt jede geltende Abriegelung.

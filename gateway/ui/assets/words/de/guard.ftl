@@ -66,12 +66,9 @@ reason-drill = Übung
 reason-all-clear = Entwarnung
 reason-false-alarm = Fehlalarm
 reason-drill-over = Die Übung ist beendet
-responders-choose = Einsatzkräfte einlassen
 lockdown-of = Abriegelung von { $site }
-lockdown-in-force = Abriegelung aktiv
 lockdown-end-short = Beenden
-lockdown-end-in-fire = Abriegelung beenden
-lockdown-start-chosen = Abriegeln
+lockdown-start-chosen = In { $site } abriegeln
 lockdown-ends = Endet von selbst
 lockdown-after = { $hours ->
     [one] Nach einer Stunde

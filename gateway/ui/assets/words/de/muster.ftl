@@ -67,14 +67,6 @@ muster-links-outcome = An { $reached } von { $people } gesendet. Sie bleiben off
 muster-links-missed = Nicht erreicht: anrufen oder suchen
 muster-links-no-mail = Dieses Gateway kann keine E-Mails senden. Tippen Sie in der Liste auf einen Namen, um anzurufen.
 muster-links-all-safe = Alle auf der Liste sind als sicher eingetragen.
-fire-leave = Feuer. Verlassen Sie sofort { $site }.
-drill-leave = Brandschutzübung. Verlassen Sie sofort { $site }.
-fire-leave-help = Nächster Ausgang, kein Aufzug. Zum Sammelplatz.
-fire-stay-out = Betreten Sie { $site } erst nach der Entwarnung.
-fire-others = { $count ->
-    [one] 1 weiteres Gebäude
-   *[other] { $count } weitere Gebäude
-}
 safe-title = Sind Sie in Sicherheit?
 safe-help = Antworten Sie, sobald Sie an einem sicheren Ort sind. Wenn Sie in Sicherheit sind, wird nicht mehr nach Ihnen gesucht.
 safe-yes = Ich bin in Sicherheit

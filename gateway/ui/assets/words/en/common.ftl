@@ -46,7 +46,6 @@ lockdown-of-mesh-help = Its flow locks no building: it only sends commands to th
 work-doors-released = Fire. These doors have not confirmed that they are released. Open them by hand:
 work-doors-locked_down = Lockdown. These doors have not confirmed that they are locked. Lock them by hand:
 work-doors-normal = These doors have not confirmed their return to normal operation. Check them:
-lockdown-not-locked = Not locked: { $doors }
 lockdown-until = until { $time }
 
 # Errors

@@ -22,7 +22,6 @@ hold-help = Hold the button for one second. With a keyboard, press Enter twice.
 confirm-again = Press again to confirm
 site-choose = Building
 site-all = All buildings
-release-since = Fire release at { $site } since { $time }
 lockdown-part = Part of the building
 lockdown-whole = The whole building
 lockdown-extend = Extend by an hour
@@ -48,15 +47,11 @@ modes-last-report = Last report, { $time }:
 modes-last-known = The state is unknown. Last report:
 doubt-stale = no current report
 evacuation-title = Evacuation
-evacuation-since = Evacuation of { $site } since { $time }
-evacuation-end = The doors stay released until the all-clear for re-entry. The fire chiefs, usually the guards, get that task when all who were inside at the alarm are marked as safe, or after the search for the others.
 modes-sought = { $count ->
     [one] One person is missing or needs help.
    *[other] { $count } people are missing or need help.
 }
-evacuation-who = Who is missing?
 evacuation-cut-off = { $site } is cut off, so the all-clear of the evacuation cannot arrive. End the evacuation in this building?
-evacuation-doors = It is not confirmed here that the doors have opened. Fire wardens get a task for those that do not respond.
 door-rules-suspended = In the lockdown, no rule and no pass admits anybody here. Only emergency credentials do.
 modes-none = No lockdown.
 modes-stale = This gateway has no current state of the building. The list can be out of date.
@@ -142,4 +137,4 @@ lockdown-end = End the lockdown of { $site }
 done-lockdown = The lockdown is in force. This page shows which doors have confirmed it.
 done-end-lockdown = The lockdown has ended.
 button-flows-not-started = These flows belong to the button, and their start is not confirmed: { $flows }. Do by hand what they would have done.
-done-lockdown-requested = The building has the request, but its gateway is too old to report the result. A red banner shows each lockdown that is in force.
+done-lockdown-requested = The building has the request, but its gateway is too old to report the result. The bar at the top shows each lockdown that is in force.

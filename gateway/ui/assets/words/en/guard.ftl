@@ -66,12 +66,9 @@ reason-drill = Drill
 reason-all-clear = All clear
 reason-false-alarm = False alarm
 reason-drill-over = The drill is over
-responders-choose = Let responders in
 lockdown-of = Lockdown of { $site }
-lockdown-in-force = Lockdown in force
 lockdown-end-short = End
-lockdown-end-in-fire = End the lockdown
-lockdown-start-chosen = Lock down
+lockdown-start-chosen = Lock down at { $site }
 lockdown-ends = Ends by itself
 lockdown-after = { $hours ->
     [one] After one hour

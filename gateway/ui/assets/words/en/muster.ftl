@@ -67,14 +67,6 @@ muster-links-outcome = Sent to { $reached } of { $people }. They stay on the lis
 muster-links-missed = Not reached: call them or look for them
 muster-links-no-mail = This gateway cannot send e-mails. Call people by tapping their name on the roll call.
 muster-links-all-safe = Everybody on the roll call is marked as safe.
-fire-leave = Fire. Leave { $site } now.
-drill-leave = Fire drill. Leave { $site } now.
-fire-leave-help = Nearest exit, no lift. Go to the muster point.
-fire-stay-out = Do not go into { $site } before the all-clear.
-fire-others = { $count ->
-    [one] 1 more building
-   *[other] { $count } more buildings
-}
 safe-title = Are you safe?
 safe-help = Answer once you are in a safe place. The fire wardens stop looking for you if you are safe.
 safe-yes = I am safe

@@ -116,6 +116,11 @@ impl Rules {
         self.0 >= 4
     }
 
+    /// The mark *needs help* raises an alarm. Before, only the roll call showed it.
+    pub fn raises_calls_for_help(self) -> bool {
+        self.0 >= 4
+    }
+
     /// A button for doors acts by itself. Before, it only started one flow with its tag.
     pub fn buttons_act_by_themselves(self) -> bool {
         self.0 >= 4

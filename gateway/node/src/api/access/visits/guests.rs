@@ -2,7 +2,7 @@
 
 use super::input::{self, refusal};
 use super::proposals;
-use crate::api::access::systems;
+use crate::api::access::{guidance, systems};
 use crate::api::people::sessions;
 use crate::api::{App, Routes};
 use crate::auth::visit_link::{VisitLink, is_readdressed};
@@ -12,7 +12,6 @@ use spalla_api::access::visits::rows::{PassView, VisitChanged};
 use spalla_api::{ApiError, Data};
 use spalla_engine::state::journey::{Signature, VisitAction};
 use spalla_engine::state::visit::Visit;
-use spalla_engine::visits::hours::Hours;
 use spalla_shared::id::Actor;
 
 pub fn routes() -> Routes {
@@ -27,6 +26,8 @@ async fn show(app: App, ShowGuestVisit { token }: ShowGuestVisit) -> Result<Gues
     if !link.shows_pass {
         (data.code, data.note) = (None, None);
     }
+    // Whoever is at the tablet reads its own instructions.
+    data.guidance = if link.until.is_none() { guidance::of_visitor(&app, &link.visit, &visit) } else { None };
     let lasting =
         app.authenticator.visit_token(&VisitLink::lasting(&link.visit, &visit)).filter(|_| link.shows_pass && link.until.is_some());
     let has_pass = data.pass.as_ref().is_some_and(|pass| pass.token.is_some());
@@ -58,16 +59,8 @@ pub(super) fn view(app: &App, visit: &Visit) -> GuestView {
     GuestView { pass, needs_reception, emergency: emergency(app, visit).map(Into::into), ..view }
 }
 
-/// A link outlives its visit, and then reveals nothing about the building. Neither does one for another day.
 fn emergency(app: &App, visit: &Visit) -> Option<&'static str> {
-    let site = visit.site.as_ref().filter(|_| !visit.state.has_ended())?;
-    {
-        let now = app.group.time_of_day().now;
-        let mesh = app.group.state().read();
-        if !visit.state.is_present() && !Hours::of(&mesh, visit).is_on_day_of(now) {
-            return None;
-        }
-    }
+    let site = guidance::site_of_today(app, visit)?;
     if let Some(emergency) = emergency_at(&app.group, &app.local_groups(), site) {
         return Some(emergency);
     }

@@ -29,13 +29,14 @@ pub fn routes() -> Routes {
 
 async fn show(app: App, principal: Principal, _: ShowKiosk) -> Result<Data<Kiosk>, ApiError> {
     let site = site(&app, &principal)?;
-    let pause = pause(&app, &site).map(str::to_owned);
+    let (pause, guidance) = (pause(&app, &site).map(str::to_owned), crate::api::access::guidance::at_site(&app, &site));
     let mesh = app.group.state().read();
     let reception = booking::reception(&mesh, &site, None)?;
     let data = Kiosk {
         building: building_view(&mesh, &site, &app.config.organisation),
         has_journeys: reception.has_journeys(),
         pause,
+        guidance,
         has_reception: kiosk_hosts::default(&mesh, &reception, &site).is_some(),
         privacy_text: reception.privacy_text().map(str::to_owned),
         kept_days: mesh.visits_kept_days(),
