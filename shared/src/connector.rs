@@ -299,7 +299,7 @@ impl Operation {
     pub fn can_reach_people(&self) -> bool {
         let required = self.with.get("required").and_then(Value::as_array).unwrap_or_default();
         let has_arguments = required.len() == 2 && ["to", "text"].iter().all(|name| required.contains(&Value::from(*name)));
-        has_arguments && self.prepare.is_empty() && !self.opens
+        has_arguments && !self.opens
     }
     /// Its own rules that end a call with an error.
     pub fn error_rules(&self) -> impl Iterator<Item = &ErrorRule> {

@@ -93,6 +93,8 @@ pub const SITE_FIRST: u32 = 4;
 pub const FIELDS: u32 = 4;
 /// Monitors, with the commands `ReportReadings` and `SealReadings`.
 pub const MONITORS: u32 = 4;
+/// The command `ChangeReach`: people choose their channels, and have devices for push messages.
+pub const CHANNELS: u32 = 4;
 /// The command `DeclineVersion`.
 pub const DECLINED_VERSIONS: u32 = 4;
 /// Due times, escalation, rounds, answered checks and fields of work items; teams on duty; links for people without an account.

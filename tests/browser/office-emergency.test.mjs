@@ -37,7 +37,7 @@ before(async () => {
   await tablet.open("/");
   await tablet.fill("#code", (await office.mailbox.read(ZOE, /^Invitation/)).qrCode);
   await tablet.keyboard.press("Enter");
-  await office.mailbox.read(NINA, /^Admit/);
+  await office.mailbox.read(NINA, / is at reception$/);
   await nina.open("/");
   await nina.press("Send them up");
   pass = (await office.mailbox.read(ZOE, /^Your pass/)).qrCode;
@@ -154,7 +154,7 @@ test("a mistyped address loses its link, and no one is told to go in while the e
   await tablet.open("/");
   await tablet.fill("#code", corrected.qrCode);
   await tablet.keyboard.press("Enter");
-  await office.mailbox.read(NINA, /^Admit Yara/);
+  await office.mailbox.read(NINA, /^Yara.* is at reception$/);
   await nina.open("/");
   await nina.press("Send them up");
   await tablet.getByText("The entrance may not open").waitFor();

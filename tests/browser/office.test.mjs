@@ -83,7 +83,7 @@ test("an invited guest checks in at the tablet, signs, is admitted from a phone,
   assert.deepEqual(await rollCall(office.operator, "soho"), ["Zoë O'Neill"]);
 
   const phone = await office.page("soho", PHONE);
-  await phone.goto((await office.mailbox.read(NINA, /^Admit Zoë O'Neill\?$/)).link);
+  await phone.goto((await office.mailbox.read(NINA, /^Zoë O'Neill is at reception$/)).link);
   await phone.fill("#comment", "I am on my way down");
   await phone.keyboard.press("Enter");
   await phone.save("question");
@@ -141,9 +141,9 @@ test("the host of a walk-in does not answer, and a colleague says no", async () 
   await tablet.fill("#host", "Nina Park");
   await tablet.keyboard.press("Enter");
   await sign("Walt");
-  await office.mailbox.read(NINA, /^Admit Walt \{\{ 7\*7 \}\} spalla-link-0123456789abcdef\?$/);
+  await office.mailbox.read(NINA, /^Walt \{\{ 7\*7 \}\} spalla-link-0123456789abcdef is at reception$/);
   assert.deepEqual(office.mailbox.all(OMAR, /Walt/), []);
-  const question = await office.mailbox.read(OMAR, /^Admit Walt/, 120_000);
+  const question = await office.mailbox.read(OMAR, /^Walt.* is at reception$/, 120_000);
   await tablet.getByText("Nina Park has not answered").waitFor();
   await omar.goto(question.link);
   await omar.press("Reject");
@@ -208,11 +208,11 @@ test("a blocked guest is sent to reception, and the host is asked only after the
   };
   const first = await answer("lift the block under “Blocks” first");
   await nextQuestion(first);
-  assert.deepEqual([office.openings, office.mailbox.all(guest, /^Your pass/), office.mailbox.all(NINA, /^Admit Bert/)], [openings, [], []]);
+  assert.deepEqual([office.openings, office.mailbox.all(guest, /^Your pass/), office.mailbox.all(NINA, /^Bert.* is at reception$/)], [openings, [], []]);
 
   await lift();
   const second = await answer("The block has been lifted", first);
-  const question = await office.mailbox.read(NINA, /^Admit Bert Barred\?$/);
+  const question = await office.mailbox.read(NINA, /^Bert Barred is at reception$/);
 
   // A block that comes while the host is asked: an approval against the warning does not count.
   await block();
@@ -225,7 +225,7 @@ test("a blocked guest is sent to reception, and the host is asked only after the
   assert.deepEqual([office.openings, office.mailbox.all(guest, /^Your pass/)], [openings, []]);
   await lift();
   await answer("The block has been lifted", third);
-  const again = await until("the host is asked again", async () => office.mailbox.all(NINA, /^Admit Bert/).find((mail) => mail.link !== question.link));
+  const again = await until("the host is asked again", async () => office.mailbox.all(NINA, /^Bert.* is at reception$/).find((mail) => mail.link !== question.link));
   await phone.goto(again.link);
   await phone.press("Send them up");
   await office.mailbox.read(guest, /^Your pass/);

@@ -262,7 +262,7 @@ test("the gateway of Pune dies and is replaced without a recovery in Leeds; door
   await priya.open("/visits");
   await priya.press(/check in: Ingrid Berg/i);
   const phone = await company.page("pune", PHONE);
-  await phone.goto((await company.mailbox.read(ARJUN, /^Admit Ingrid/)).link);
+  await phone.goto((await company.mailbox.read(ARJUN, /^Ingrid.* is at reception$/)).link);
   await phone.press("Send them up");
   await company.mailbox.read("ingrid@guest.example", /^Your pass/);
 });

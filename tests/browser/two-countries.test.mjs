@@ -66,7 +66,7 @@ async function openVisit(page, name) {
 
 async function approve(host, name, comment = "") {
   const phone = await company.page("pune");
-  await phone.goto((await company.mailbox.read(host, new RegExp(`^Admit ${name}`))).link);
+  await phone.goto((await company.mailbox.read(host, new RegExp(`^${name}.* is at reception$`))).link);
   await phone.fill("#comment", comment);
   await phone.press("Send them up");
   await phone.getByText("Your answer is recorded").waitFor();

@@ -25,6 +25,8 @@ LEFT_OUT = {
         "setMailServer": "stores an address to which the gateway sends mail",
         "sendTestMail": "connects to the mail server",
         "sendLoginMail": "connects to the mail server",
+        "testOwnChannels": "connects to the services of the caller's channels",
+        "addPushDevice": "stores an address to which the gateway sends messages",
         "startSignOn": "connects to the identity provider",
         "finishSignOn": "connects to the identity provider",
         "joinMesh": "the mesh connects to the address in the request",

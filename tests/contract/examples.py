@@ -68,6 +68,9 @@ def use_people(call):
     ravi = log_in(call, "ravi@example.com")
     call("whoAmI", login=ravi)
     call("listPasskeys", login=ravi)
+    call("chooseChannels", {"channels": ["mail"]}, login=ravi)
+    call("showOwnChannels", login=ravi)
+    call("startPushSubscription", login=ravi)
     machine = call("requestMachineLogin", {"name": "ravi@laptop"})
     secret = {"code": machine["code"], "secret": machine["secret"]}
     call("takeMachineSession", secret)

@@ -10,6 +10,32 @@ pub struct Letters {
     pub login: LoginLetter,
     pub work: WorkLetter,
     pub problem: ProblemWriter,
+    /// Title and text.
+    pub emergency: fn(&EmergencyDraft) -> (String, String),
+    /// The titles of the buttons of a question.
+    pub choices: fn(language: &str, choices: &[&str]) -> Vec<String>,
+    /// The question of a roll call, "I am safe" and "I need help".
+    pub roll_call: fn(language: &str) -> [String; 3],
+    /// Title and text of the message with which a person tests their channels.
+    pub test: fn(language: &str) -> (String, String),
+}
+
+/// The message of an emergency plan.
+pub struct EmergencyDraft<'a> {
+    pub language: &'a str,
+    /// Of the plan.
+    pub title: &'a str,
+    pub building: &'a str,
+    /// Their titles. Empty: the whole building.
+    pub areas: &'a [String],
+    pub text: Option<&'a str>,
+    pub muster_point: Option<&'a str>,
+    /// It is for the people in the building, and not for those who respond.
+    pub is_inside: bool,
+    pub is_fire: bool,
+    pub is_drill: bool,
+    /// It follows the message of a drill.
+    pub was_drill: bool,
 }
 
 /// What is wrong, and the next step.
@@ -82,6 +108,9 @@ pub struct WorkDraft<'a> {
     /// That problem has ended.
     pub is_over: bool,
     pub is_overdue: bool,
+    /// It is an alarm that happened at this time, in RFC 3339.
+    pub alarm_at: Option<&'a str>,
+    pub time_zone: &'a str,
     /// It is an alarm that was reported so much later than it happened.
     pub late_minutes: Option<u64>,
     pub link: &'a str,

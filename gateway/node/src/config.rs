@@ -371,6 +371,9 @@ pub struct Notify {
     /// URL that gets a GET request every 20 s while the building of this gateway decides.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub heartbeat: Option<String>,
+    /// Push services of your own, such as `https://push.example.com`. All others must be on the internet.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub push_services: Vec<String>,
 }
 
 #[cfg(test)]

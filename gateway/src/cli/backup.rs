@@ -173,8 +173,8 @@ pub fn restore(config: &Path, args: &RestoreArgs, by: Actor, json: bool) -> Resu
         restored.lost_secrets.iter().map(|name| &**name).partition(|name| *name == spalla_engine::state::badge::KEY_SECRET);
     if !key.is_empty() {
         outln!(
-            "warning: PINs and short codes do not work without the folder mesh-ca of the old mesh. Set them again, or empty the data folder \
-             and restore again with --ca"
+            "warning: PINs and short codes do not work without the folder mesh-ca of the old mesh, nor do push messages. Set them again, or \
+             empty the data folder and restore again with --ca"
         );
     }
     if !entered.is_empty() {

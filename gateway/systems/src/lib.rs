@@ -1,4 +1,4 @@
-//! Clients for the other systems of a company: web services, directories, mail servers and spreadsheets. Nothing here knows the mesh.
+//! Clients for the other systems of a company: web services, directories, mail servers, push services and spreadsheets. Nothing here knows the mesh.
 
 pub mod http;
 pub mod ldap;
@@ -9,4 +9,5 @@ pub mod outcome;
 pub mod secrets;
 pub mod table_export;
 pub mod uhppote;
+pub mod web_push;
 pub mod workbook;

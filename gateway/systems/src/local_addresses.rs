@@ -38,6 +38,40 @@ impl Resolve for RemoteResolver {
     }
 }
 
+/// Resolves names to addresses on the internet only, for an address that any user can enter.
+pub struct PublicResolver;
+
+impl Resolve for PublicResolver {
+    fn resolve(&self, name: Name) -> Resolving {
+        Box::pin(async move {
+            let found = resolve(name.as_str(), 0, false).await?;
+            if !found.iter().all(|address| is_public(address.ip())) {
+                return Err(format!("{} is not on the internet", name.as_str()).into());
+            }
+            Ok(Box::new(found.into_iter()) as Addrs)
+        })
+    }
+}
+
+/// Whether the address is neither of this machine nor in a range for internal networks.
+pub fn is_public(address: IpAddr) -> bool {
+    !is_local(address, &own_addresses()) && !is_internal(address)
+}
+
+fn is_internal(address: IpAddr) -> bool {
+    match address {
+        IpAddr::V4(v4) => {
+            // Shared by carriers, protocol assignments, benchmarks, and reserved.
+            v4.is_private() || matches!(v4.octets(), [100, 64..128, ..] | [192, 0, 0, _] | [198, 18..20, ..] | [240..=255, ..])
+        }
+        IpAddr::V6(v6) => match embedded_v4(v6) {
+            Some(v4) => is_internal(v4),
+            // All but global unicast, and the protocol assignments in that, such as Teredo.
+            None => !matches!(v6.segments(), [0x2000..0x4000, ..]) || matches!(v6.segments(), [0x2001, 0..0x200, ..]),
+        },
+    }
+}
+
 /// The addresses of a host. `remote_only`: it must not be this machine.
 pub async fn resolve(host: &str, port: u16, remote_only: bool) -> Result<Vec<SocketAddr>, Box<dyn Error + Send + Sync>> {
     let found: Vec<SocketAddr> = tokio::net::lookup_host((host, port)).await?.collect();
@@ -117,6 +151,18 @@ mod tests {
             assert!(check_url(&Url::parse(url).unwrap()).is_err(), "{url}");
         }
         assert!(check_url(&Url::parse("https://192.0.2.1/").unwrap()).is_ok());
+    }
+
+    #[test]
+    fn internal_networks_are_recognised_in_every_notation() {
+        let internal = "10.0.0.1 172.31.0.1 192.168.1.1 100.100.0.1 198.19.0.1 250.0.0.1 fd00::1 fec0::1 2001::1 ::ffff:10.0.0.1 \
+                        64:ff9b::a00:1 64:ff9b:1::1 2002:c0a8:101::";
+        let public = "172.32.0.1 100.128.0.1 192.0.2.1 2001:db8::1 64:ff9b::c000:201";
+        for (addresses, expected) in [(internal, true), (public, false)] {
+            for address in addresses.split_whitespace() {
+                assert_eq!(is_internal(address.parse().unwrap()), expected, "{address}");
+            }
+        }
     }
 
     #[tokio::test]

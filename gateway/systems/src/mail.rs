@@ -218,11 +218,9 @@ impl Mailer {
         })
     }
 
-    /// Sends a notification to any number of addresses. Returns those for which the server has not accepted it, each with the problem. If
+    /// Sends one letter to any number of addresses. Returns those for which the server has not accepted it, each with the problem. If
     /// the server has deferred it, it is queued.
-    pub async fn send(&self, id: &str, recipients: Vec<Address>, template: &str, data: &Value, until: Instant) -> Vec<(Address, Problem)> {
-        let (subject, text) = text(template, data);
-        let letter = Arc::new(Letter { subject, text, ..Letter::default() });
+    pub async fn send_to_all(&self, id: &str, recipients: Vec<Address>, letter: Arc<Letter>, until: Instant) -> Vec<(Address, Problem)> {
         let count = recipients.len();
         let failed = match self.transport().await {
             Ok(transport) => Mailing { transport, id, letter: letter.clone(), until, retry_delay: RETRY_DELAY }.send(recipients).await,

@@ -4,9 +4,10 @@ use super::client::Client;
 use super::forms::Typed;
 use super::{PageError, Ui, segment, work_items};
 use axum::Router;
-use axum::extract::{Form, Path};
+use axum::extract::{Form, Path, Query};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
+use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_api::flows::work_item_links::{AnswerWorkItemLink, ShowWorkItemLink};
 
@@ -14,14 +15,27 @@ pub fn routes() -> Router<Ui> {
     Router::new().route("/a/{token}", get(show).post(answer))
 }
 
-/// Shows the question, or what became of it. Changes nothing: mail scanners open every link.
-async fn show(client: Client, Path(token): Path<String>) -> Result<Response, PageError> {
-    page(&client, &token, &Typed::new(), None).await
+/// The answer that the person has tapped in a message.
+#[derive(Deserialize)]
+struct Proposed {
+    choice: Option<String>,
 }
 
-async fn page(client: &Client, token: &str, typed: &Typed, problem: Option<Value>) -> Result<Response, PageError> {
+/// Shows the question, or what became of it. Changes nothing: mail scanners open every link.
+async fn show(client: Client, Path(token): Path<String>, Query(Proposed { choice }): Query<Proposed>) -> Result<Response, PageError> {
+    page(&client, &token, &Typed::new(), choice, None).await
+}
+
+async fn page(
+    client: &Client,
+    token: &str,
+    typed: &Typed,
+    proposed: Option<String>,
+    problem: Option<Value>,
+) -> Result<Response, PageError> {
     let link = client.call(ShowWorkItemLink { token: token.into() }).await?.data;
-    let answer = work_items::form(link.work_item.as_ref(), typed, &client.language);
+    let mut answer = work_items::form(link.work_item.as_ref(), typed, &client.language);
+    answer["proposed"] = json!(proposed);
     client
         .public_page(
             "pages/approval.html",
@@ -36,6 +50,6 @@ async fn answer(client: Client, Path(token): Path<String>, Form(typed): Form<Typ
     match client.call(AnswerWorkItemLink { token: token.clone(), body }).await {
         Ok(_) => Ok(Redirect::to(&format!("/a/{}", segment(&token))).into_response()),
         // Nothing that was typed is lost. If somebody else was faster, the page shows the answer.
-        Err(refusal) => page(&client, &token, &typed, Some(refusal.problem())).await,
+        Err(refusal) => page(&client, &token, &typed, None, Some(refusal.problem())).await,
     }
 }

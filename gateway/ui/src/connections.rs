@@ -25,7 +25,7 @@ const CATEGORIES: [(&str, &[&str]); 8] = [
     ("doors", &["biostar", "gallagher", "hikvision", "kisi", "uhppote", "unifi-access", "zkteco"]),
     ("calendars", &["caldav", "google-calendar", "microsoft-calendar"]),
     ("people", &["active-directory", "bamboohr", "ldap", "scim", "successfactors", "workday"]),
-    ("chat", &["matrix", "slack", "teams", "twilio", "whatsapp"]),
+    ("chat", &["matrix", "slack", "slack-direct", "teams", "teams-direct", "twilio", "whatsapp"]),
     ("tickets", &["jira", "roundup", "servicenow", "zammad", "zendesk"]),
     ("business", &["dataverse", "erpnext", "google-sheets", "odata", "odoo", "s4hana", "snipeit", "tryton"]),
     ("time", &["deputy", "ukg"]),

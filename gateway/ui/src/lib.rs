@@ -57,11 +57,13 @@ mod library;
 mod lockdown;
 mod machine_login;
 mod mail;
+mod message_words;
 mod monitors;
 mod muster;
 mod muster_links;
 mod muster_reports;
 mod organisation;
+mod own_channels;
 mod passkeys;
 mod people;
 mod people_import;
@@ -119,6 +121,10 @@ pub const LETTERS: Letters = Letters {
     login: translations::login_letter,
     work: work_mail::write,
     problem: problems::write,
+    emergency: message_words::emergency,
+    choices: message_words::choices,
+    roll_call: message_words::roll_call,
+    test: message_words::test,
 };
 
 #[derive(Clone)]
@@ -173,6 +179,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(registers::routes())
         .merge(reports::routes())
         .merge(organisation::routes())
+        .merge(own_channels::routes())
         .merge(passkeys::routes())
         .merge(people::routes())
         .merge(people_import::routes())

@@ -12,6 +12,7 @@ use cookie::{Cookie, SameSite};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_api::PageQuery;
+use spalla_api::people::messages::{ChannelResult, RemovePushDevice, ShowOwnChannels};
 use spalla_api::people::passkeys::ListPasskeys;
 use spalla_api::people::sessions::{ChangePassword, LogIn, LogOut, LoginRequest, LogoutQuery, PasswordRequest, StartedSession};
 use spalla_api::people::single_sign_on::{FinishSignOn, ShowLoginWays, SignOn, SignOnAnswer, StartSignOn};
@@ -149,7 +150,19 @@ async fn refused_sign_on(client: &Client, next: &str, message: &str) -> Result<R
     login_page(client, json!({ "next": next, "code": "", "person": "", "problem": message })).await
 }
 
-async fn log_out(client: Client) -> Response {
+#[derive(Deserialize)]
+struct Leaving {
+    /// This browser, if it gets push messages.
+    device: Option<String>,
+}
+
+async fn log_out(client: Client, Query(Leaving { device }): Query<Leaving>) -> Response {
+    // If this fails, the next page ends the subscription at the push service.
+    if let Some(id) = device
+        && let Err(refusal) = client.call(RemovePushDevice { id }).await
+    {
+        tracing::debug!(refusal = refusal.message, "the device for push messages was not removed");
+    }
     // Without a quorum the session ends by its expiry; this browser forgets it in any case.
     let ended = client.call(LogOut { query: LogoutQuery::default() }).await;
     if let Err(refusal) = ended.as_ref().map_err(|refusal| &refusal.message) {
@@ -175,20 +188,27 @@ pub fn language_cookie(code: String) -> SetCookie {
 }
 
 async fn account(client: Client) -> Result<Response, PageError> {
-    account_page(&client, None).await
+    account_page(&client, None, None).await
 }
 
-async fn account_page(client: &Client, problem: Option<String>) -> Result<Response, PageError> {
+/// `problem`: of the new password. `tested`: the results of a test of the channels.
+pub(crate) async fn account_page(
+    client: &Client,
+    problem: Option<String>,
+    tested: Option<Vec<ChannelResult>>,
+) -> Result<Response, PageError> {
     let passkeys = client.call(ListPasskeys { query: PageQuery::default() }).await?.data;
     let ways = client.call(ShowLoginWays {}).await?.data;
-    client.page("pages/account.html", json!({ "problem": problem, "passkeys": passkeys, "ways": ways })).await
+    let messages = client.call(ShowOwnChannels {}).await?.data;
+    let values = json!({ "problem": problem, "passkeys": passkeys, "ways": ways, "messages": messages, "tested": tested });
+    client.page("pages/account.html", values).await
 }
 
 async fn change_password(client: Client, Form(body): Form<PasswordRequest>) -> Result<Response, PageError> {
     match client.call(ChangePassword { body }).await {
         Ok(login) => Ok((session_cookie(&client, login.data), Redirect::to("/account?done=password-changed")).into_response()),
         Err(refusal) if refusal.status >= 500 => Err(refusal.into()),
-        Err(refusal) => account_page(&client, Some(refusal.message)).await,
+        Err(refusal) => account_page(&client, Some(refusal.message), None).await,
     }
 }
 

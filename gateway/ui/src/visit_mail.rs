@@ -48,7 +48,9 @@ pub fn write(draft: &Draft) -> Mail {
     let link_line = link.as_ref().map(|(url, title)| format!("{title}:\n{url}"));
     let link = link.map(|(url, title)| json!({ "url": url, "title": title }));
     let parts = paragraphs.iter().cloned().chain([lines.clone()]).chain(hints.iter().cloned()).chain(link_line);
-    let subject = say(&format!("mail-{kind}-subject"));
+    let is_waiting = about == "question" && visit.state == "waiting" && visit.kind != "delivery";
+    let subject = say(&format!("mail-{}-subject", if is_waiting { "waiting" } else { kind }));
+    let question = is_waiting.then(|| say("mail-question-subject"));
     let values = json!({
         "language": language, "subject": subject, "organisation": building.organisation, "paragraphs": paragraphs, "facts": facts, "hints": hints,
         "others": other_codes(draft), "link": link, "picture": picture.as_ref().map(|_| PICTURE),
@@ -61,7 +63,14 @@ pub fn write(draft: &Draft) -> Mail {
     // One dash that SMS lacks would halve the letters in each of its parts.
     let when =
         (is_invitation || about == "cancellation").then(|| format!("{}, {}", building.title, period(language, visit).replace('–', "-")));
-    let short = [Some(&*subject), warning.as_deref(), when.as_deref(), code.and(hints.first()).map(String::as_str), draft.link];
+    let short = [
+        Some(&*subject),
+        question.as_deref(),
+        warning.as_deref(),
+        when.as_deref(),
+        code.and(hints.first()).map(String::as_str),
+        draft.link,
+    ];
     let short = short.into_iter().flatten().collect::<Vec<_>>().join("\n");
     Mail { subject, text, html, short, picture, calendar_summary: say("mail-calendar"), calendar_description: lines }
 }

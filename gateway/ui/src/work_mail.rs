@@ -1,7 +1,7 @@
 //! The words of the mail about a work item.
 
 use super::translations::text as words;
-use super::{problems, templates, work_titles};
+use super::{problems, templates, times, work_titles};
 use minijinja::value::Serde;
 use serde_json::json;
 use spalla_api::letters::WorkDraft;
@@ -25,7 +25,14 @@ pub fn write(draft: &WorkDraft) -> (String, String, String) {
     let (subject, heading) =
         if draft.is_over { ("work-mail-over-subject", "work-mail-over-heading") } else { ("work-mail-subject", "work-mail-heading") };
     let subject = if draft.is_overdue { "work-mail-overdue-subject" } else { subject };
-    let subject = words(language, subject, &[("title", shortened(&title))]);
+    let subject = match draft.alarm_at {
+        Some(at) => {
+            let title = [shortened(&title)].into_iter().chain(building.map(str::to_owned)).collect::<Vec<_>>().join(", ");
+            let key = if draft.is_overdue { "message-alarm-overdue" } else { "message-alarm" };
+            words(language, key, &[("time", times::time(&at.into(), draft.time_zone)), ("title", title)])
+        }
+        None => words(language, subject, &[("title", shortened(&title))]),
+    };
     let facts: Vec<(String, &str)> = building.map(|building| (say("visit-building"), building)).into_iter().collect();
     let place: String = facts.iter().map(|(label, value)| format!("{label}: {value}\n\n")).collect::<Vec<_>>().concat();
     let text = format!("{open}:\n{link}\n\n{title}\n\n{place}{hint}\n");

@@ -107,6 +107,7 @@ impl Command {
             Self::Identity(IdentityCommand::ChangeApiToken { .. } | IdentityCommand::NameGroup { .. }) => {
                 spalla_shared::semantics::GOVERNANCE
             }
+            Self::Identity(IdentityCommand::ChangeReach { .. }) => spalla_shared::semantics::CHANNELS,
             Self::Identity(IdentityCommand::AddApiToken { token, .. }) => since_of_token(token),
             Self::Change(ChangeCommand::Propose { checked, .. } | ChangeCommand::Override { checked, .. }) => checked.semantics.max(SECOND),
             Self::Muster(

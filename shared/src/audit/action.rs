@@ -272,6 +272,10 @@ actions! {
     Publish "publish" {
         PublishDenied "publish.denied",
     }
+    Push "push" {
+        PushDeviceAdded "push.device-added",
+        PushDeviceRemoved "push.device-removed",
+    }
     Readings "readings" {
         ReadingsSealed "readings.sealed",
     }

@@ -139,8 +139,7 @@ impl CompiledConnector {
             checker.report("/limits", format!("`timeout_ms` must be 1000 to {TIMEOUT_MAX_MS}, and `concurrent` 1 to 64"));
         }
         if connector.reaches.is_some() && !connector.operations.get(super::SEND).is_some_and(Operation::can_reach_people) {
-            checker
-                .report("/reaches", "needs an operation `send` that requires exactly `to` and `text`, without `prepare` or `opens`".into());
+            checker.report("/reaches", "needs an operation `send` that requires exactly `to` and `text`, without `opens`".into());
         }
         let check = connector.check.as_ref().map(|check| {
             if !check.method.can_read() {

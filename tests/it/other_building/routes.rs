@@ -188,13 +188,14 @@ pub const SHARED: &str = "
     ListRequestForms ListRequests SuggestKioskHosts AddVisitorPhoto ShowVisitorPhoto ReadIdDocument
     CheckInAtKiosk RegisterAtKiosk CheckOutAtKiosk ShowPass ShowGuestVisit SignAsGuest ShowWorkItemLink AnswerWorkItemLink ShowSafeLink AnswerSafeLink CallWebhook CheckWebhookAddress JoinMesh
     ShowLoginWays LogIn StartSignOn FinishSignOn StartPasskeyLogin LogInWithPasskey RequestMachineLogin TakeMachineSession
-    ShowMachineLogin AnswerMachineLogin ListPasskeys StartPasskeyRegistration AddPasskey RemovePasskey ChangePassword";
+    ShowMachineLogin AnswerMachineLogin ListPasskeys StartPasskeyRegistration AddPasskey RemovePasskey ChangePassword
+    ShowOwnChannels ChooseChannels TestOwnChannels StartPushSubscription AddPushDevice RemovePushDevice";
 
 /// All that `approve` and `invite` allow, which nearly everybody has: one's own login, work, requests and guests.
 pub const EVERYBODY: &str = "
     WhoAmI ChangePassword ListPasskeys StartPasskeyRegistration AddPasskey AnswerMachineLogin ListRoles StreamChanges ListRegisters
     ListWorkItems ListPendingChanges ListFlows ListRequestForms ListRequests
-    UploadAttachment
+    UploadAttachment ShowOwnChannels ChooseChannels TestOwnChannels StartPushSubscription AddPushDevice RemovePushDevice
     CreateVisit PreviewVisitList ListVisits ListVisitBuildings";
 
 /// Ends the streams.

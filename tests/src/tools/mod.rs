@@ -8,6 +8,7 @@ mod company;
 mod conversion;
 pub mod decade;
 mod doors;
+mod emergency;
 mod endurance;
 mod entries;
 mod failover;
@@ -40,6 +41,7 @@ enum Tool {
     Conversion(conversion::Args),
     Decade(decade::Args),
     Doors(doors::Args),
+    Emergency(emergency::Args),
     Endurance(endurance::Args),
     Entries(entries::Args),
     Failover(failover::Args),
@@ -72,6 +74,7 @@ pub fn run() -> Option<ExitCode> {
         Tool::Conversion(args) => conversion::run(args, report),
         Tool::Decade(args) => block_on(decade::run(args, report)),
         Tool::Doors(args) => block_on_one_thread(doors::run(args, report)),
+        Tool::Emergency(args) => block_on_one_thread(emergency::run(args, report)),
         Tool::Endurance(args) => block_on(endurance::run(args, report)),
         Tool::Entries(args) => block_on(entries::run(args, report)),
         Tool::Failover(args) => block_on(failover::run(args, report)),

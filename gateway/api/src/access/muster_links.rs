@@ -8,14 +8,14 @@ use spalla_shared::verb::Verb;
 use utoipa::ToSchema;
 
 endpoints! {
-    /// Sends an e-mail to everybody on the roll call who is not marked as safe. Returns when the mail server has answered, after 25
-    /// seconds at most.
+    /// Sends a message on all channels to everybody on the roll call who is not marked as safe. Returns when the services have answered,
+    /// after 25 seconds at most.
     SendSafeLinks {
         route: POST "/api/v1/muster/{site}/links",
         path: { site: String },
         body: SafeMessage,
         response: Data<SafeLinksSent>,
-        errors: { 409: "This gateway has no mail server, or a message was sent less than a minute ago" },
+        errors: { 409: "This gateway has no channel to anybody, or a message was sent less than a minute ago" },
         access: Needs(Verb::Muster, Scope::Site),
     }
 
@@ -51,7 +51,7 @@ pub struct SafeMessage {
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct SafeLinksSent {
-    /// People for whom the mail server has accepted it.
+    /// People for whom a channel has accepted it.
     pub reached: usize,
     pub not_reached: Vec<NotReachedPerson>,
 }

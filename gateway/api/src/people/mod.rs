@@ -6,6 +6,7 @@ pub mod import;
 pub mod list;
 pub mod login_links;
 pub mod machine_logins;
+pub mod messages;
 pub mod passkeys;
 pub mod personal_data;
 pub mod sessions;
@@ -18,6 +19,7 @@ pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[
     list::ENDPOINTS,
     login_links::ENDPOINTS,
     machine_logins::ENDPOINTS,
+    messages::ENDPOINTS,
     passkeys::ENDPOINTS,
     personal_data::ENDPOINTS,
     sessions::ENDPOINTS,

@@ -87,6 +87,12 @@ pub struct PersonalLogin {
     pub passkeys: Vec<String>,
     /// The id of the person at the identity provider.
     pub identity_provider: Option<String>,
+    /// The names of the browsers that get push messages.
+    #[serde(default)]
+    pub push_devices: Vec<String>,
+    /// For messages. Null if the person has not chosen them.
+    pub channels: Option<Vec<String>>,
+    pub language: Option<String>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

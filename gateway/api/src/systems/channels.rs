@@ -27,7 +27,8 @@ pub struct TestMessage {
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct TestMessageResult {
-    /// Null: the service has accepted the message. Otherwise bad-number, service-refused, service-unavailable or service-silent.
+    /// Null: the service has accepted the message. Otherwise bad-number, unknown-recipient, service-refused, service-unavailable or
+    /// service-silent.
     pub reason: Option<String>,
     /// What the service has responded.
     pub problem: Option<String>,

@@ -109,6 +109,9 @@ pub struct Services {
     pub printers: crate::visits::Printers,
     /// Denied requests, for the audit trail.
     pub denials: Arc<ClientAuditBuffer>,
+    pub messenger: crate::effects::messenger::Messenger,
+    pub writer: crate::effects::messenger::Writer,
+    pub recent_tests: people::messages::RecentTests,
     pub write_login_mail: spalla_api::letters::LoginLetter,
     pub write_problem: spalla_api::letters::ProblemWriter,
     pub problems: ProblemList,

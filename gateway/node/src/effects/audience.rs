@@ -1,19 +1,19 @@
 //! Who gets a notification. For a building, it errs towards more people: a needless evacuation message costs less than a missing one.
 
 use super::channels::is_phone_number;
-use lettre::Address;
+use super::messenger::Recipient;
 use spalla_engine::State;
-use spalla_engine::core::permission::{holds, holds_anywhere, is_only_kiosk};
+use spalla_engine::core::duty;
+use spalla_engine::core::permission::{self, Place, holds, holds_anywhere, is_only_kiosk};
 use spalla_engine::emergencies::people_inside::{Known, is_due};
-use spalla_engine::state::muster::NotReached;
-use spalla_engine::state::visit::Visit;
+use spalla_engine::state::presence::LastSeen;
 use spalla_shared::id::{InstanceId, PersonId, SiteId};
-use spalla_shared::outside_text::unmark;
 use spalla_shared::problem::Problem;
+use spalla_shared::recipient::DUTY;
+use spalla_shared::resource::Direction;
 use spalla_shared::time::Timestamp;
-use spalla_systems::mail::address_of;
+use spalla_shared::verb::Verb;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 /// Every active person, and the guests of all buildings.
 pub const ALL: &str = "all";
@@ -22,16 +22,21 @@ const SITES: &str = "site:";
 
 #[derive(Default)]
 pub struct Audience {
-    /// By person, as on a roll call.
-    pub recipients: BTreeMap<PersonId, Recipient>,
+    /// In the order in which they are served.
+    pub recipients: Vec<Recipient>,
     /// Empty unless buildings are addressed.
     pub buildings: BTreeMap<SiteId, Building>,
 }
 
-pub struct Recipient {
-    pub address: Result<Address, NotReached>,
-    /// Of a guest, or the number that is addressed.
-    pub phone: Option<String>,
+/// Whom of a building a message is for.
+#[derive(Clone, Copy)]
+pub enum Scope<'a> {
+    /// All staff, and the guests who are there or due.
+    Everybody,
+    /// Whoever is inside. If the doors do not show that, as `Everybody`.
+    MayBeInside,
+    /// The same without guests who have not arrived. With `areas`, also without people who are known to be in another area.
+    Arrived { areas: &'a [&'a str] },
 }
 
 pub struct Building {
@@ -62,68 +67,83 @@ pub fn sites(mesh: &State, to: &str) -> Result<Option<BTreeSet<SiteId>>, Problem
 }
 
 impl Audience {
-    /// As [`Self::named`], and also for `duty:NAME`. `now`: the time of day.
-    pub fn at(state: &State, to: &str, sender: Option<&InstanceId>, now: Timestamp) -> Self {
-        if !to.starts_with(spalla_shared::recipient::DUTY) {
-            return Self::named(state, to, sender);
+    /// Whom `to` means: `user:ID`, `role:NAME` or `duty:NAME` in the building `site`, or an address or phone number itself. A life-safety
+    /// flow as `sender` reaches a role in all buildings. `state`: of the group that sends. `now`: the time of day.
+    pub fn find(state: &State, to: &str, sender: Option<&InstanceId>, site: Option<&SiteId>, now: Timestamp) -> BTreeSet<PersonId> {
+        if to.starts_with(DUTY) {
+            return duty::reached(state, to, site, now).into_iter().map(|person| person.id.clone()).collect();
         }
-        let site = sender.map_or_else(|| state.group_id().site(), |sender| state.building_of_instance(sender));
-        let people = spalla_engine::core::duty::reached(state, to, site.as_ref(), now).into_iter();
-        let recipient = |id: &str| Recipient { address: address_of(state, id).ok_or(NotReached::NoAddress), phone: None };
-        Self { recipients: people.map(|person| (person.id.clone(), recipient(&person.id))).collect(), buildings: BTreeMap::new() }
+        let Some(role) = to.strip_prefix("role:") else { return [PersonId::from(to.strip_prefix("user:").unwrap_or(to))].into() };
+        let is_life_safety = sender.and_then(|sender| state.plan_of_instance(sender)).is_some_and(|plan| plan.life_safety);
+        let holders = state
+            .active_people()
+            .filter(|person| holds(state, person, role, site) || (is_life_safety && holds_anywhere(state, person, role)));
+        holders.map(|person| person.id.clone()).collect()
     }
 
-    /// `user:ID`, everybody with `role:NAME` at the building of `sender`, or an address or phone number itself. A life-safety flow reaches a
-    /// role in all buildings.
-    pub fn named(state: &State, to: &str, sender: Option<&InstanceId>) -> Self {
-        let recipient = |address: Option<Address>| Recipient { address: address.ok_or(NotReached::NoAddress), phone: None };
-        let recipients = match to.split_once(':') {
-            Some(("user", person)) => [(PersonId::from(person), recipient(address_of(state, person)))].into(),
-            Some(("role", role)) => {
-                let site = sender.map_or_else(|| state.group_id().site(), |sender| state.building_of_instance(sender));
-                let plan = sender.and_then(|sender| state.plan_of_instance(sender));
-                let is_life_safety = plan.is_some_and(|plan| plan.life_safety);
-                let has_role = state
-                    .active_people()
-                    .filter(|person| holds(state, person, role, site.as_ref()) || is_life_safety && holds_anywhere(state, person, role));
-                has_role.map(|person| (person.id.clone(), recipient(address_of(state, &person.id)))).collect()
-            }
-            _ => [(PersonId::from(to), Recipient { phone: is_phone_number(to).then(|| to.into()), ..recipient(to.parse().ok()) })].into(),
+    /// Those whom [`Self::find`] has found for `to`, with their addresses and their choice of channels.
+    pub fn of(mesh: &State, to: &str, people: &BTreeSet<PersonId>) -> Self {
+        let is_staff = ["user:", "role:", DUTY].iter().any(|prefix| to.starts_with(prefix));
+        let recipient = |person: &PersonId| match is_staff {
+            true => Recipient::of(mesh, person, None),
+            false => Recipient::outsider(to, Some(to), is_phone_number(to).then_some(to)),
         };
-        Self { recipients, buildings: BTreeMap::new() }
+        Self { recipients: people.iter().map(recipient).collect(), buildings: BTreeMap::new() }
     }
 
-    /// Adds everybody who may be at `site`. `to`: what was addressed.
-    pub fn add_building(&mut self, mesh: &State, to: &str, site: &SiteId, known: &Known, now: Timestamp) {
-        let mut people: BTreeSet<PersonId> = known.people_at(site).cloned().collect();
-        let has_staff = people.iter().any(|person| mesh.has_person(person));
-        let is_everybody = to == ALL || !has_staff || !mesh.records_presence(site);
-        if is_everybody {
-            let staff = mesh.active_people().filter(|person| !is_only_kiosk(mesh, &person.id));
-            people.extend(staff.map(|person| person.id.clone()));
-            people
-                .extend(known.visits.iter().filter(|(_, visit)| is_due(visit, mesh.time_of_day_at(now))).map(|(person, _)| person.clone()));
-        }
-        for person in &people {
-            let recipient = recipient(mesh, person, known.visits.get(person).map(AsRef::as_ref));
-            if recipient.address.is_ok() || !self.recipients.contains_key(person) {
-                self.recipients.insert(person.clone(), recipient);
+    /// The people of buildings, with wardens and guards first. `now`: in the log.
+    pub fn in_buildings(mesh: &State, buildings: &[(SiteId, Known)], scope: Scope, now: Timestamp) -> Self {
+        let (mut audience, mut recipients) = (Self::default(), BTreeMap::<PersonId, Recipient>::new());
+        for (site, known) in buildings {
+            let building = Building::of(mesh, site, known, scope, now);
+            for person in &building.people {
+                let recipient = Recipient::of(mesh, person, known.visits.get(person).map(AsRef::as_ref));
+                if recipient.address.is_ok() || !recipients.contains_key(person) {
+                    recipients.insert(person.clone(), recipient);
+                }
             }
+            audience.buildings.insert(site.clone(), building);
         }
-        self.buildings.insert(site.clone(), Building { people, is_everybody });
+        let places: Vec<Place> = buildings.iter().map(|(site, _)| Place::Site(site.clone())).collect();
+        let is_responder = |recipient: &Recipient| {
+            let roles = mesh.person(&recipient.person).map_or(&[][..], |person| &person.roles);
+            !roles.is_empty() && places.iter().any(|place| permission::decide(mesh, roles, Verb::Muster, place).is_ok())
+        };
+        audience.recipients = recipients.into_values().collect();
+        audience.recipients.sort_by_cached_key(|recipient| !is_responder(recipient));
+        audience
     }
 }
 
-fn recipient(mesh: &State, person: &str, visit: Option<&Visit>) -> Recipient {
-    if mesh.is_deactivated(person) {
-        return Recipient { address: Err(NotReached::Inactive), phone: None };
+impl Building {
+    fn of(mesh: &State, site: &SiteId, known: &Known, scope: Scope, now: Timestamp) -> Self {
+        let mut people: BTreeSet<PersonId> = known.people_at(site).cloned().collect();
+        let has_staff = people.iter().any(|person| mesh.has_person(person));
+        let is_everybody = matches!(scope, Scope::Everybody) || !has_staff || !mesh.records_presence(site);
+        if is_everybody {
+            let staff = mesh.active_people().filter(|person| !is_only_kiosk(mesh, &person.id));
+            people.extend(staff.map(|person| person.id.clone()));
+        }
+        match scope {
+            Scope::Everybody | Scope::MayBeInside if is_everybody => {
+                let due = known.visits.iter().filter(|(_, visit)| is_due(visit, mesh.time_of_day_at(now)));
+                people.extend(due.map(|(person, _)| person.clone()));
+            }
+            Scope::Arrived { areas } if !is_everybody && !areas.is_empty() => {
+                people.retain(|person| !known.inside(person, site).is_some_and(|seen| is_in_other_area(mesh, seen, areas)));
+            }
+            _ => {}
+        }
+        Self { people, is_everybody }
     }
-    let as_entered = |text: &Arc<str>| unmark(text).unwrap_or_else(|| text.to_string());
-    let of_guest = visit.and_then(|visit| as_entered(visit.visitor.email.as_ref()?).parse().ok());
-    Recipient {
-        address: of_guest.or_else(|| address_of(mesh, person)).ok_or(NotReached::NoAddress),
-        phone: visit.and_then(|visit| visit.visitor.phone.as_ref()).map(as_entered),
-    }
+}
+
+/// Whether the last passage led into an area, and into none of `areas`. After an exit, or a door of no area, the place is unknown.
+fn is_in_other_area(mesh: &State, seen: &LastSeen, areas: &[&str]) -> bool {
+    let is_exit = mesh.device(&seen.device).is_some_and(|device| device.direction == Some(Direction::Out));
+    let door = mesh.door_opened_by(&seen.device).unwrap_or(&seen.device);
+    let entered: Vec<&str> = mesh.all_areas().filter(|area| area.doors.contains(door)).map(|area| &*area.name).collect();
+    !is_exit && !entered.is_empty() && !entered.iter().any(|area| areas.contains(area))
 }
 
 #[cfg(test)]
@@ -132,6 +152,7 @@ mod tests {
     use spalla_engine::state::visit::{VisitState, Visitor};
     use spalla_shared::id::GroupId;
     use spalla_shared::resource::Person;
+    use std::sync::Arc;
 
     fn mesh(people: impl IntoIterator<Item = (String, &'static str, bool)>) -> State {
         let mut state = State::new(GroupId::mesh());
@@ -150,11 +171,15 @@ mod tests {
     }
 
     fn list(audience: &Audience) -> String {
-        let text = |(person, recipient): (&PersonId, &Recipient)| match &recipient.address {
+        let text = |recipient: &Recipient| match &recipient.address {
             Ok(address) => address.to_string(),
-            Err(reason) => format!("{person}:{}", reason.as_str()),
+            Err(reason) => format!("{}:{}", recipient.person, reason.as_str()),
         };
         audience.recipients.iter().map(text).collect::<Vec<_>>().join(" ")
+    }
+
+    fn named(state: &State, to: &str) -> Audience {
+        Audience::of(state, to, &Audience::find(state, to, None, None, Timestamp(0)))
     }
 
     #[test]
@@ -165,14 +190,14 @@ mod tests {
             ("vera@example.org", "vera@example.org"),
             ("+49 30 1234", "+49 30 1234:no-address"),
         ] {
-            assert_eq!(list(&Audience::named(&staff(), to, None)), expected, "{to}");
+            assert_eq!(list(&named(&staff(), to)), expected, "{to}");
         }
     }
 
     #[test]
     fn a_role_of_any_size_is_addressed_completely() {
         let state = mesh((0..20_000).map(|number| (format!("{number}@example.com"), "", true)));
-        assert_eq!(Audience::named(&state, "role:guard", None).recipients.values().filter(|one| one.address.is_ok()).count(), 20_000);
+        assert_eq!(named(&state, "role:guard").recipients.iter().filter(|one| one.address.is_ok()).count(), 20_000);
     }
 
     #[test]
@@ -187,15 +212,31 @@ mod tests {
             visit("gone", VisitState::Gone, 5),
             visit("tomorrow", VisitState::Expected, 99),
         ];
-        let mut audience = Audience::default();
-        audience.add_building(
-            &staff(),
-            "site:hq",
-            &"hq".into(),
-            &Known { visits: visits.map(|(person, visit)| (PersonId::from(person), visit.into())).into(), ..Known::default() },
-            Timestamp(10),
-        );
-        assert_eq!(list(&audience), "anna@example.com ben@example.com cem:no-address due@example.org early@example.org");
+        let visits = visits.map(|(person, visit)| (PersonId::from(person), visit.into())).into();
+        let buildings = [(SiteId::new("hq"), Known { visits, ..Known::default() })];
+        let list_of = |scope: Scope| list(&Audience::in_buildings(&staff(), &buildings, scope, Timestamp(10)));
+        assert_eq!(list_of(Scope::MayBeInside), "anna@example.com ben@example.com cem:no-address due@example.org early@example.org");
+        assert_eq!(list_of(Scope::Arrived { areas: &[] }), "anna@example.com ben@example.com cem:no-address early@example.org");
+    }
+
+    #[test]
+    fn a_plan_for_an_area_spares_only_people_in_other_areas_and_tells_wardens_first() {
+        use spalla_engine::declare::validation;
+        let doors = ["main", "west", "east"].map(|door| format!("{{ kind: device, id: hq/{door}, profile: turnstile }}"));
+        let areas = ["west", "east"].map(|area| format!("{{ kind: area, name: {area}, doors: [ hq/{area} ] }}"));
+        let people = [("anna", "west", ""), ("ben", "east", ""), ("cem", "main", ""), ("wanda", "west", "fire-warden")];
+        let persons = people.map(|(id, _, role)| format!("{{ kind: person, id: {id}, roles: [ {role} ] }}"));
+        let mut world = spalla_engine::flow_test::World::new(Timestamp(0));
+        let mut resources = spalla_shared::resource::read(&[&doors[..], &areas, &persons].concat().join("\n---\n")).unwrap();
+        spalla_library::add_missing(&world.state, &mut resources).unwrap();
+        world.apply(validation::deploy(&world.state, resources, spalla_shared::id::Actor::system()).unwrap()).reply.unwrap();
+        let seen = people.into_iter().map(|(id, door, _)| {
+            let device = spalla_shared::id::DeviceId::new(format!("hq/{door}"));
+            (PersonId::from(id), LastSeen { inside: true, site: "hq".into(), zone: None, device, at: Timestamp(0), offset_ms: 0 })
+        });
+        let buildings = [(SiteId::new("hq"), Known { seen: seen.collect(), ..Known::default() })];
+        let audience = Audience::in_buildings(&world.state, &buildings, Scope::Arrived { areas: &["west"] }, Timestamp(0));
+        assert_eq!(list(&audience).replace(":no-address", ""), "wanda anna cem");
     }
 
     #[test]

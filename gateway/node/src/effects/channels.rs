@@ -1,5 +1,5 @@
-//! Messages to one person through connections, such as text messages and WhatsApp. A connector with `reaches: KEY` is a channel to everybody
-//! whose contact data has that key.
+//! Messages to one person through connections, such as text messages and direct messages in a chat. A connector with `reaches: KEY` is a
+//! channel to everybody whose contact data has that key. It is a chat if its `send` takes `answers`.
 //!
 //! Each message costs money, so one that may have been accepted is not sent through the same connection again.
 
@@ -7,13 +7,16 @@ use super::connection::Connections;
 use spalla_api::phone;
 use spalla_broker::clock::wall_now;
 use spalla_engine::State;
-use spalla_shared::connector::Failure::{Means, Unreadable};
-use spalla_shared::connector::{CallContext, CompiledConnector, Connection, Idempotency, Meaning, Operation, SEND};
+use spalla_engine::state::reach::Channel as Kind;
+use spalla_shared::connector::Failure::{Declared, Means, Unreadable};
+use spalla_shared::connector::{
+    CallContext, CompiledConnector, Connection, Idempotency, Meaning, Operation, OutgoingRequest, Prepared, SEND,
+};
 use spalla_shared::field::{Field, FieldType, Locale};
 use spalla_shared::outside_text::unmark;
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
-use spalla_systems::http::ExchangeError;
+use spalla_systems::http::{Exchange, ExchangeError};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,6 +28,10 @@ pub const PHONE: &str = "phone";
 pub const MESSAGES_AT_ONCE: usize = 8;
 /// The operation of a channel that makes a voice call.
 const CALL: &str = "call";
+/// The argument of a chat with the links below a message.
+const ANSWERS: &str = "answers";
+/// The type of the error with which a connector reports that the service does not know the recipient.
+const UNKNOWN_RECIPIENT: &str = "unknown-recipient";
 /// The parameter of a connection that completes numbers without a country.
 const COUNTRY_CODE: &str = "country_code";
 /// Pauses before further attempts, if a service cannot be reached or asks to slow down.
@@ -33,12 +40,54 @@ const RETRY_DELAYS: [Duration; 2] = [Duration::from_millis(500), Duration::from_
 /// As that of a person.
 pub type Contact = BTreeMap<Arc<str>, Arc<str>>;
 
+/// A message as a phone shows it.
+#[derive(Clone, Default)]
+pub struct Note {
+    /// The news.
+    pub title: String,
+    pub text: String,
+    /// The page to open. The text may contain it.
+    pub link: Option<String>,
+    /// Chats and browsers show these in place of the link.
+    pub answers: Vec<Answer>,
+    /// On a device, a newer message with the same topic replaces this one.
+    pub topic: Option<String>,
+    pub is_urgent: bool,
+}
+
+/// Opening its link changes nothing: previews and scanners open links too.
+#[derive(Clone)]
+pub struct Answer {
+    pub title: String,
+    pub url: String,
+}
+
+impl Note {
+    pub fn titled(title: &str) -> Self {
+        Self { title: title.to_owned(), ..Self::default() }
+    }
+
+    pub fn text_with_link(&self) -> String {
+        match self.link.as_ref().filter(|link| !self.text.contains(*link)) {
+            Some(link) => format!("{}\n{link}", self.text).trim_start().to_owned(),
+            None => self.text.clone(),
+        }
+    }
+
+    pub fn text_without_link(&self) -> &str {
+        let text = self.text.trim_end();
+        self.link.as_ref().and_then(|link| text.strip_suffix(link)).unwrap_or(text).trim_end()
+    }
+}
+
 /// In the order of their names.
+#[derive(Clone)]
 pub struct Channels<'a> {
     connections: &'a Connections,
     all: Vec<Channel>,
 }
 
+#[derive(Clone)]
 struct Channel {
     connection: Arc<Connection>,
     connector: Arc<CompiledConnector>,
@@ -65,6 +114,8 @@ pub struct Failure {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Reason {
     BadNumber,
+    /// The service has no account or device for the person. The connection itself works.
+    UnknownRecipient,
     Refused,
     Unavailable,
     /// It may have been accepted.
@@ -97,6 +148,18 @@ impl<'a> Channels<'a> {
         self
     }
 
+    /// The chats, and the others.
+    pub fn split_chats(self) -> (Self, Self) {
+        let (chats, others) = self.all.into_iter().partition(Channel::is_chat);
+        (Self { connections: self.connections, all: chats }, Self { connections: self.connections, all: others })
+    }
+
+    /// The kind of the first one that reaches this person.
+    pub fn channel_to(&self, contact: &Contact) -> Option<Kind> {
+        let first = self.all.iter().find(|channel| contact.contains_key(&channel.reaches))?;
+        Some(if first.is_chat() { Kind::Chat } else { Kind::Text })
+    }
+
     pub fn is_empty(&self) -> bool {
         self.all.is_empty()
     }
@@ -111,28 +174,31 @@ impl<'a> Channels<'a> {
     }
 
     /// Tries the channels until one accepts the message. `None`: none of them reaches this person.
-    pub async fn send(&self, key: &str, contact: &Contact, text: &str, until: Instant) -> Option<Sent> {
+    pub async fn send(&self, key: &str, contact: &Contact, note: &Note, until: Instant) -> Option<Sent> {
         let mut sent = None;
         for channel in &self.all {
             let Some(address) = contact.get(&channel.reaches) else { continue };
             let connection = channel.connection.name.clone();
-            let Err(failure) = self.send_through(channel, key, address, text, until).await else {
+            let Err(failure) = self.send_through(channel, key, address, note, until).await else {
                 return Some(Sent { connection, failure: None });
             };
-            tracing::warn!(%connection, reason = failure.reason.as_str(), "a message was not accepted; a test message shows the response");
+            if failure.reason != Reason::UnknownRecipient {
+                tracing::warn!(%connection, reason = failure.reason.as_str(), "a message was not accepted; a test message shows the response");
+            }
             sent = Some(Sent { connection, failure: Some(failure) });
         }
         sent
     }
 
-    async fn send_through(&self, channel: &Channel, key: &str, address: &str, text: &str, until: Instant) -> Result<(), Failure> {
-        let call = channel.call(key, address, text)?;
+    async fn send_through(&self, channel: &Channel, key: &str, address: &str, note: &Note, until: Instant) -> Result<(), Failure> {
+        let call = channel.call(key, address, note)?;
         let mut delays = RETRY_DELAYS.into_iter();
         loop {
-            match (self.attempt(channel, &call, until).await, delays.next()) {
+            match (self.attempt(channel, call.clone(), until).await, delays.next()) {
                 (Err(Failure { reason: Reason::Unavailable, .. }), Some(delay)) if Instant::now() + delay < until => {
                     tokio::time::sleep(delay).await
                 }
+                (result @ Err(Failure { reason: Reason::UnknownRecipient, .. }), _) => return result,
                 (result, _) => {
                     let problem = "the last message was not accepted; send a test message, which shows the response";
                     self.connections.note_result(&channel.connection, channel.operation, result.is_err().then(|| problem.to_owned()));
@@ -142,49 +208,91 @@ impl<'a> Channels<'a> {
         }
     }
 
-    async fn attempt(&self, channel: &Channel, call: &CallContext, until: Instant) -> Result<(), Failure> {
-        let Channel { connection, connector, .. } = channel;
+    async fn attempt(&self, channel: &Channel, mut call: CallContext, until: Instant) -> Result<(), Failure> {
+        let connector = &channel.connector;
         if Instant::now() >= until {
             return Err(Reason::Unavailable.because("the time for the notification is over"));
         }
         let operation = connector.operation(channel.operation).ok_or_else(|| Reason::Refused.because("the connector cannot send"))?;
         operation.check_arguments(&call.with).map_err(|detail| Reason::Refused.because(detail))?;
-        let mut request = connector.call_request(&operation.request, call).map_err(|detail| Reason::Refused.because(detail))?;
+        for preparation in &operation.prepare {
+            let request = connector.call_request(&preparation.request, &call).map_err(|detail| Reason::Refused.because(detail))?;
+            let exchange = self.exchange(channel, &request, until).await.map_err(Failure::before_sending)?;
+            match operation.keep(preparation, &exchange.answer, &mut call) {
+                Ok(Prepared::Continue) => {}
+                Ok(Prepared::Done(_)) => return Ok(()),
+                Ok(Prepared::Refused { kind, explanation }) => return Err(Reason::of_error(&kind).because(explanation)),
+                Err(failure) => return Err(Failure::of_response(&failure, &exchange).before_sending()),
+            }
+        }
+        let mut request = connector.call_request(&operation.request, &call).map_err(|detail| Reason::Refused.because(detail))?;
         if let Idempotency::Key(header) = operation.operation.idempotency() {
             request.headers.insert(header.clone(), call.key.to_string());
         }
-        let exchange = self.connections.send(connection, connector, &request, &[], until).await.map_err(|error| {
+        let exchange = self.exchange(channel, &request, until).await?;
+        operation.result(&exchange.answer, &call).map(drop).map_err(|failure| Failure::of_response(&failure, &exchange))
+    }
+
+    async fn exchange(&self, channel: &Channel, request: &OutgoingRequest, until: Instant) -> Result<Exchange, Failure> {
+        self.connections.send(&channel.connection, &channel.connector, request, &[], until).await.map_err(|error| {
             let reason = match error {
                 ExchangeError::Refused(_) => Reason::Refused,
                 ExchangeError::Unreachable(_) => Reason::Unavailable,
                 ExchangeError::Lost(_) | ExchangeError::Unusable(_) => Reason::Silent,
             };
             reason.because(error.problem().detail.as_deref().unwrap_or_default())
-        })?;
-        let reason = match (operation.result(&exchange.answer, call), exchange.answer.status) {
-            (Ok(_), _) => return Ok(()),
-            (Err(Means(Meaning::TryAgain)), _) | (_, 429) => Reason::Unavailable,
-            (Err(Means(Meaning::UnknownOutcome) | Unreadable(_)), _) | (_, 500..) => Reason::Silent,
+        })
+    }
+}
+
+impl Failure {
+    fn of_response(failure: &spalla_shared::connector::Failure, exchange: &Exchange) -> Self {
+        let reason = match (failure, exchange.answer.status) {
+            (Means(Meaning::TryAgain), _) | (_, 429) => Reason::Unavailable,
+            (Means(Meaning::UnknownOutcome) | Unreadable(_), _) | (_, 500..) => Reason::Silent,
+            (Declared(kind), _) => Reason::of_error(kind),
             _ => Reason::Refused,
         };
-        Err(reason.because(format!("status {}: {}", exchange.answer.status, exchange.excerpt)))
+        reason.because(format!("status {}: {}", exchange.answer.status, exchange.excerpt))
+    }
+
+    /// Of a preparing request, after which the message has certainly not left.
+    fn before_sending(self) -> Self {
+        if self.reason == Reason::Silent { Self { reason: Reason::Unavailable, ..self } } else { self }
     }
 }
 
 impl Channel {
-    fn call(&self, key: &str, address: &str, text: &str) -> Result<CallContext, Failure> {
+    fn is_chat(&self) -> bool {
+        self.argument(ANSWERS).is_some()
+    }
+
+    /// Its schema, if the operation takes it.
+    fn argument(&self, name: &str) -> Option<&Value> {
+        self.connector.connector.operations.get(self.operation)?.with.get("properties")?.get(name)
+    }
+
+    fn call(&self, key: &str, address: &str, note: &Note) -> Result<CallContext, Failure> {
         let connector = &self.connector.connector;
         let parameters = self.connection.parameters(connector);
-        let [mut to, text] = [address, text].map(|text| unmark(text).unwrap_or_else(|| text.to_owned()));
+        let as_entered = |text: &str| unmark(text).unwrap_or_else(|| text.to_owned());
+        let limit = |argument: &str, keyword: &str| {
+            let limit = self.argument(argument).and_then(|schema| schema.get(keyword)?.as_i64());
+            limit.and_then(|limit| usize::try_from(limit).ok()).unwrap_or(usize::MAX)
+        };
+        // With too many answers, the link leads to all of them.
+        let has_answers = self.is_chat() && (1..=limit(ANSWERS, "maxItems")).contains(&note.answers.len());
+        let text = if has_answers { note.text_without_link().to_owned() } else { note.text_with_link() };
+        let text = shortened(as_entered(&format!("{}\n{text}", note.title)).trim(), limit("text", "maxLength"));
+        let mut to = as_entered(address);
         if *self.reaches == *PHONE {
             let number = phone_number(&to, parameters.get(COUNTRY_CODE).and_then(Value::as_str));
             to = number.ok_or_else(|| Reason::BadNumber.because("write the number with its country, as +49 151 12345678"))?;
         }
-        let argument = |name: &str| connector.operations.get(self.operation)?.with.get("properties")?.get(name);
-        let len_max = argument("text").and_then(|text| text.get("maxLength")?.as_i64());
-        let text = shortened(text.trim(), len_max.and_then(|len| len.try_into().ok()).unwrap_or(usize::MAX));
-        let language = argument("language").and(self.language.as_deref()).map(|language| ("language", Value::from(language)));
-        let with = Value::object([("to", Value::from(to)), ("text", Value::from(text))].into_iter().chain(language));
+        let answer = |one: &Answer| Value::object([("title", Value::from(as_entered(&one.title))), ("url", Value::from(one.url.as_str()))]);
+        let answers = has_answers.then(|| (ANSWERS, Value::array(note.answers.iter().map(answer).collect())));
+        let language = self.argument("language").and(self.language.as_deref()).map(|language| ("language", Value::from(language)));
+        let with = Value::object([("to", Value::from(to)), ("text", Value::from(text))].into_iter().chain(language).chain(answers));
         Ok(CallContext { key: key.into(), issued_at: wall_now(), parameters, with, prepared: Value::Null })
     }
 }
@@ -202,13 +310,18 @@ impl Reason {
     pub fn as_str(self) -> &'static str {
         match self {
             Self::BadNumber => "bad-number",
+            Self::UnknownRecipient => UNKNOWN_RECIPIENT,
             Self::Refused => "service-refused",
             Self::Unavailable => "service-unavailable",
             Self::Silent => "service-silent",
         }
     }
 
-    fn because(self, detail: impl Into<String>) -> Failure {
+    fn of_error(kind: &str) -> Self {
+        if kind == UNKNOWN_RECIPIENT { Self::UnknownRecipient } else { Self::Refused }
+    }
+
+    pub fn because(self, detail: impl Into<String>) -> Failure {
         Failure { reason: self, detail: detail.into() }
     }
 }

@@ -1,21 +1,18 @@
 //! What all executors work with: the group, the links to the devices, and the clients of external services.
 
 use super::connection::Connections;
-use crate::auth::GatewayKey;
+use super::messenger::{Messenger, Writer};
 use crate::devices::commands::Links;
 use crate::devices::commands::acks::AckRouter;
 use crate::devices::metrics::DeviceMetrics;
 use crate::devices::telemetry::Telemetry;
-use crate::effects::mail_server::MailSettings;
 use crate::ingress::PresentedPasses;
 use crate::mesh::secrets::badge_key::BadgeKey;
 use parking_lot::Mutex;
-use spalla_api::letters::{Draft, Mail, WorkLetter};
 use spalla_consensus::{GroupRef, Mesh, ProposeError, Receipt};
 use spalla_engine::{Command, Effect, Owner};
 use spalla_shared::id::{DeviceId, EffectId, GroupId, NodeId, SiteId};
 use spalla_systems::http::HttpClient;
-use spalla_systems::mail::Mailer;
 use spalla_systems::notification_webhook::Webhook;
 use spalla_systems::secrets::SecretFolder;
 use spalla_systems::workbook::Workbooks;
@@ -36,21 +33,13 @@ pub struct ExecutorOptions {
     pub node: NodeId,
     /// Boot number of this gateway. An attempt recorded under an earlier boot is never resumed.
     pub boot: u64,
-    pub signing_key: GatewayKey,
+    pub writer: Writer,
     /// Issuer written into credentials: the name of the mesh.
     pub issuer: String,
-    /// Names the organisation in messages until the mesh has a title for it.
-    pub organisation: String,
-    /// Address of the web interface, for links in messages.
-    pub public_url: String,
     /// Receives notifications for recipients without an e-mail address, and all of them without a mail server.
     pub webhook: Option<Webhook>,
-    /// `None`: no mail is sent.
-    pub mail: Option<MailSettings>,
     /// `None`: no short codes are issued.
     pub badge_key: Option<BadgeKey>,
-    pub write_visit_mail: fn(&Draft) -> Mail,
-    pub write_work_mail: WorkLetter,
     /// How long to wait for the answer to an opening that an earlier boot of this gateway attempted, before its outcome is
     /// `unknown`.
     pub takeover_wait: Duration,
@@ -69,6 +58,7 @@ pub struct ExecutorDeps {
     pub metrics: Arc<DeviceMetrics>,
     pub http: HttpClient,
     pub connections: Connections,
+    pub messenger: Messenger,
     pub secrets: SecretFolder,
     pub workbooks: Option<Workbooks>,
     pub history: Option<spalla_history::Reader>,
@@ -93,11 +83,6 @@ pub struct ExecutorContext {
 }
 
 impl ExecutorContext {
-    /// `None`: there is no mail server.
-    pub(super) fn mailer(&self) -> Option<Mailer> {
-        self.options.mail.as_ref()?.mailer(&self.deps.secrets)
-    }
-
     /// The mesh group, which has the people, the settings and the watch list.
     pub(super) fn mesh(&self) -> &GroupRef {
         self.other_group.as_ref().filter(|_| self.group.id().site().is_some()).unwrap_or(&self.group)

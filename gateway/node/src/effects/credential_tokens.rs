@@ -123,7 +123,7 @@ impl<'a> TokenInserter<'a> {
             self.insert_links(text)?;
         }
         if text.contains(PASS_PREFIX) {
-            let page = format!("{}/pass/{PREFIX}", self.context.options.public_url);
+            let page = format!("{}/pass/{PREFIX}", self.context.options.writer.public_url);
             let mut parts = text.split(PASS_PREFIX);
             let first = parts.next().unwrap_or_default().to_owned();
             *text = parts.fold(first, |out, part| out + if split_id(part).is_some() { &page } else { PASS_PREFIX } + part).into();
@@ -201,9 +201,9 @@ impl<'a> TokenInserter<'a> {
         let path = {
             let mesh = self.context.mesh().state().read();
             let is_own = stands_alone && self.recipient.as_ref().is_some_and(|to| links::is_own_address(&mesh, person, to));
-            is_own.then(|| links::path(self.context, &mesh, &question, person)).flatten()
+            is_own.then(|| links::path(&self.context.options.writer.signing_key, &mesh, &question, person)).flatten()
         };
-        let base_url = &self.context.options.public_url;
+        let base_url = &self.context.options.writer.public_url;
         let Some(path) = path else { return Ok(format!("{base_url}{}", links::page(&question))) };
         let link = format!("{base_url}{path}");
         self.tokens.insert(placeholder, link.clone());
@@ -230,7 +230,7 @@ impl<'a> TokenInserter<'a> {
             return Err(Problem::standard("authorization", 403, detail));
         };
         let options = &self.context.options;
-        let token = credential_token::sign(&Content::of(&credential, &options.issuer), &options.signing_key.current());
+        let token = credential_token::sign(&Content::of(&credential, &options.issuer), &options.writer.signing_key.current());
         let token = token.map_err(|error| Problem::standard("validation", 400, error.to_string()))?;
         self.tokens.insert(placeholder(id), token.clone());
         Ok(token)

@@ -329,6 +329,9 @@ async fn execute_request(context: &ExecutorContext, effect: &Effect, request: &R
             if let Some(about) = spalla_engine::core::work_messages::Message::of(effect) {
                 return Box::pin(super::work_messages::send(context, effect, to, about, until)).await;
             }
+            if spalla_engine::emergencies::plans::announcement::is_of_plan(effect) {
+                return Box::pin(super::emergency_message::send(context, effect, to, data, via.as_deref(), until)).await;
+            }
             return Box::pin(notification::send(context, effect, to, template, data, via.as_deref(), until)).await;
         }
         Request::VisitMessage { visit, about, to } => Box::pin(visits::send(context, effect, visit, about, to.as_deref(), until)).await,
@@ -346,7 +349,7 @@ async fn execute_request(context: &ExecutorContext, effect: &Effect, request: &R
                 claims,
             };
             // Signed again when it is sent: the token must not enter the log.
-            match credential_token::sign(&content, &context.options.signing_key.current()) {
+            match credential_token::sign(&content, &context.options.writer.signing_key.current()) {
                 Ok(_) => match Box::pin(short_codes::draw(context, credential, kind)).await {
                     Ok(code) => {
                         let fields = [

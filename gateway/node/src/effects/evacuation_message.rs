@@ -1,6 +1,6 @@
 //! What sets the message of an evacuation apart from other notifications: its text, drills, and its outcome in the roll calls.
 
-use super::audience::{self, Audience};
+use super::audience::Audience;
 use super::context::ExecutorContext;
 use spalla_consensus::GroupRef;
 use spalla_engine::command::MusterCommand;
@@ -31,7 +31,7 @@ const PROPOSAL_DELAY: Duration = Duration::from_secs(1);
 
 /// A message that is being sent.
 pub struct Evacuation<'a> {
-    is_drill: bool,
+    pub is_drill: bool,
     /// The message corrects that of a drill, and no other can do so meanwhile.
     correction: Option<MutexGuard<'a, ()>>,
     /// Of the evacuation in whose place a building sends the message; otherwise null.
@@ -58,8 +58,8 @@ impl<'a> Evacuation<'a> {
     }
 
     /// A correction goes to everybody: the message of the drill may have done so, or have reached people who have left since.
-    pub fn audience<'to>(&self, to: &'to str) -> &'to str {
-        if self.correction.is_some() { audience::ALL } else { to }
+    pub fn is_correction(&self) -> bool {
+        self.correction.is_some()
     }
 
     /// `data` with a subject that tells drill and fire apart, and a text that ends with the names of the buildings.
@@ -80,39 +80,38 @@ impl<'a> Evacuation<'a> {
         let texts = [("subject", Value::from(subject)), ("text", Value::from(format!("{text}\n\n{}", names.join("\n"))))];
         Value::object(others.filter(|(key, _)| !matches!(*key, "subject" | "text")).chain(texts))
     }
+}
 
-    /// Commits the outcome for the roll call of each building. `reasons`: why people were not reached.
-    pub async fn record(&self, context: &ExecutorContext, audience: &Audience, reasons: &BTreeMap<PersonId, NotReached>, at: Timestamp) {
-        if !crate::legacy::roll_calls_have_reports(&context.group.state().read()) {
-            return;
-        }
-        let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
-        for (site, building) in &audience.buildings {
-            let (missed, sent): (Vec<&PersonId>, Vec<&PersonId>) = building.people.iter().partition(|person| reasons.contains_key(*person));
-            let (recipients, reached) = (count(building.people.len()), count(sent.len()));
-            let named: Vec<&PersonId> = {
-                let mesh = context.mesh().state().read();
-                missed.into_iter().chain(sent.into_iter().filter(|person| !building.is_everybody || !mesh.has_person(person))).collect()
-            };
-            for first in (0..named.len().max(1)).step_by(MARKS_PER_COMMAND_MAX) {
-                let (mut not_reached, mut sent_to) = (BTreeMap::new(), BTreeSet::new());
-                for &person in named.iter().skip(first).take(MARKS_PER_COMMAND_MAX) {
-                    match reasons.get(person) {
-                        Some(reason) => _ = not_reached.insert(person.clone(), *reason),
-                        None => _ = sent_to.insert(person.clone()),
-                    }
+/// Commits the outcome for the roll call of each building. `reasons`: why people were not reached.
+pub async fn record(
+    context: &ExecutorContext,
+    audience: &Audience,
+    reasons: &BTreeMap<PersonId, NotReached>,
+    at: Timestamp,
+    is_drill: bool,
+) {
+    if !crate::legacy::roll_calls_have_reports(&context.group.state().read()) {
+        return;
+    }
+    let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
+    for (site, building) in &audience.buildings {
+        let (missed, sent): (Vec<&PersonId>, Vec<&PersonId>) = building.people.iter().partition(|person| reasons.contains_key(*person));
+        let (recipients, reached) = (count(building.people.len()), count(sent.len()));
+        let named: Vec<&PersonId> = {
+            let mesh = context.mesh().state().read();
+            missed.into_iter().chain(sent.into_iter().filter(|person| !building.is_everybody || !mesh.has_person(person))).collect()
+        };
+        for first in (0..named.len().max(1)).step_by(MARKS_PER_COMMAND_MAX) {
+            let (mut not_reached, mut sent_to) = (BTreeMap::new(), BTreeSet::new());
+            for &person in named.iter().skip(first).take(MARKS_PER_COMMAND_MAX) {
+                match reasons.get(person) {
+                    Some(reason) => _ = not_reached.insert(person.clone(), *reason),
+                    None => _ = sent_to.insert(person.clone()),
                 }
-                let message = EvacuationMessage {
-                    at,
-                    recipients,
-                    reached,
-                    is_to_everybody: building.is_everybody,
-                    not_reached,
-                    sent_to,
-                    is_drill: self.is_drill,
-                };
-                commit(context, MusterCommand::RecordMessage { site: site.clone(), message }).await;
             }
+            let message =
+                EvacuationMessage { at, recipients, reached, is_to_everybody: building.is_everybody, not_reached, sent_to, is_drill };
+            commit(context, MusterCommand::RecordMessage { site: site.clone(), message }).await;
         }
     }
 }

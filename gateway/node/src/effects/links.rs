@@ -1,7 +1,7 @@
 //! The links to work items that leave the gateway in messages. Whoever has one answers as its person, so it goes only to that person, and
 //! only after the audit trail has recorded it.
 
-use super::context::ExecutorContext;
+use crate::auth::GatewayKey;
 use crate::auth::work_item_link::{Question, WorkItemLink};
 use spalla_consensus::GroupRef;
 use spalla_engine::command::WorkItemAction;
@@ -28,19 +28,24 @@ pub fn page(question: &Question) -> String {
 }
 
 /// The path of the person's link. `None`: they cannot answer by link.
-pub fn path(context: &ExecutorContext, mesh: &State, question: &Question, person: &str) -> Option<String> {
+pub fn path(key: &GatewayKey, mesh: &State, question: &Question, person: &str) -> Option<String> {
     let link = WorkItemLink { work_item: question.item.id.clone(), person: person.into() };
-    question.is_open_to(mesh, person).then(|| link.path(&context.options.signing_key.current())).flatten()
+    question.is_open_to(mesh, person).then(|| link.path(&key.current())).flatten()
 }
 
 /// Commits that `effect` sends links to these people. `group`: the one that has the question.
 pub async fn record(group: &GroupRef, effect: &Effect, question: &Question, people: &[PersonId]) -> Result<(), Problem> {
+    record_as(group, (effect.owner.instance().map_or_else(Actor::system, Actor::flow), &effect.key), question, people).await
+}
+
+/// `message`: its sender and its key.
+pub async fn record_as(group: &GroupRef, message: (Actor, &str), question: &Question, people: &[PersonId]) -> Result<(), Problem> {
     if !crate::legacy::records_links(&group.state().read()) {
         return Ok(());
     }
-    let (id, by) = (&question.item.id, effect.owner.instance().map_or_else(Actor::system, Actor::flow));
+    let (id, (by, message_key)) = (&question.item.id, message);
     for people in people.chunks(RECORDED_MAX) {
-        let key = format!("{id}/{}/{}", effect.key, Actor::user(&people[0])).into();
+        let key = format!("{id}/{message_key}/{}", Actor::user(&people[0])).into();
         let action = WorkItemAction::RecordLinks { people: people.to_vec(), is_handed: false };
         let receipt = group.propose(Command::WorkItem { id: id.clone(), action, by: by.clone(), key }).await;
         let receipt = receipt.map_err(|error| Problem::standard("communication", 503, format!("cannot record the link: {error}")))?;

@@ -20,20 +20,24 @@ pub mod deferred_mail;
 mod device;
 mod dispatcher;
 mod effect_span;
+mod emergency_message;
 pub(crate) mod evacuation_message;
 pub mod feeds;
 mod grants;
 mod last_use;
 mod links;
 pub mod mail_server;
+pub mod messenger;
 mod notification;
+pub mod roll_call_links;
 mod short_codes;
 #[cfg(test)]
 pub(crate) mod test_support;
 mod timers;
 mod visits;
-pub mod work_item_mail;
+pub mod work_announcer;
 mod work_messages;
+pub mod work_notice;
 
 pub use connection::{Activity, ConnectionService, Connections, MeshGateways, PREFIX as CONNECTIONS_PREFIX, RemoteGateways};
 pub use context::{ExecutorContext, ExecutorDeps, ExecutorOptions};

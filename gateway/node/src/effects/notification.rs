@@ -1,30 +1,31 @@
 //! `notify.send` and `notify.broadcast`. A message can arrive twice, but is never lost without an error or a name in the result.
 //!
 //! ```text
-//! person, role, address -> the chat channel of the role, otherwise e-mail, otherwise a channel to the person, otherwise the webhook
-//! buildings, `all` ------> e-mail or a channel, and the webhook -> for an evacuation, all of them, and the roll calls record who was not reached
+//! person, role, address -> the chat channel of the role, otherwise the channels of each person, otherwise the webhook
+//! buildings, `all` ------> the channels of each person, and the webhook -> for an evacuation, the roll calls record who was not reached
 //! ```
 
-use super::audience::{self, Audience};
-use super::channels::{Channels, Contact, MESSAGES_AT_ONCE, PHONE, Sent};
+use super::audience::{self, Audience, Scope};
+use super::channels::PHONE;
 use super::connection_call;
 use super::context::ExecutorContext;
-use super::evacuation_message::{EVACUATION, Evacuation};
+use super::evacuation_message::{self, EVACUATION, Evacuation};
+use super::messenger::{Content, Note, Route, Uniform, Ways};
 use crate::ingress::log_offset::offset_between;
 use futures::StreamExt;
-use lettre::Address;
 use spalla_engine::emergencies::people_inside::Known;
 use spalla_engine::state::effect::{ConnectionRequest, Repeat};
 use spalla_engine::state::muster::NotReached;
+use spalla_engine::state::reach::Channel;
 use spalla_engine::{Effect, Outcome, State};
 use spalla_shared::connector::SEND;
 use spalla_shared::id::{PersonId, SiteId};
 use spalla_shared::problem::Problem;
+use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
-use spalla_systems::mail::{self, Mailer};
+use spalla_systems::mail;
 use spalla_systems::outcome::{done, failed};
-use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -40,26 +41,31 @@ const WEBHOOK_TIME_MAX: Duration = Duration::from_secs(50);
 const POSTS_MAX: usize = 8;
 
 #[derive(Clone, Copy)]
-struct Notification<'a> {
-    key: &'a str,
-    to: &'a str,
-    template: &'a str,
-    data: &'a Value,
-    /// The channel that is tried before e-mail.
-    via: Option<&'a str>,
-    until: Instant,
+pub(super) struct Notification<'a> {
+    pub key: &'a str,
+    pub to: &'a str,
+    /// With `data`, what the chat channel of a role and the webhook get.
+    pub template: &'a str,
+    pub data: &'a Value,
+    /// What each person gets.
+    pub content: &'a dyn Content,
+    pub route: Route<'a>,
+    pub until: Instant,
 }
 
-struct Delivery {
+/// What became of a notification to all its recipients.
+pub(super) struct Tally {
     recipients: usize,
-    not_reached: BTreeMap<PersonId, NotReached>,
-    /// One of the problems with the mail server or a channel.
+    pub not_reached: BTreeMap<PersonId, NotReached>,
+    /// One of the problems with a channel.
     problem: Option<Problem>,
-    /// A connection that has reached somebody whom no e-mail has.
-    channel: Option<Arc<str>>,
+    /// A channel that has reached somebody whom no e-mail has.
+    via: Option<String>,
+    /// The webhook has accepted it.
+    is_posted: bool,
 }
 
-/// Returns `{delivered, via}`, and after e-mails whom they have reached. `None`: another gateway continues the effect.
+/// Returns `{delivered, via}`, and after messages to people whom they have reached. `None`: another gateway continues the effect.
 pub async fn send(
     context: &ExecutorContext,
     effect: &Effect,
@@ -69,86 +75,124 @@ pub async fn send(
     via: Option<&str>,
     until: Instant,
 ) -> Option<Outcome> {
-    let notification = Notification { key: &effect.key, to, template, data, via, until };
+    let route = if template == EVACUATION { Route::ALL } else { Route::USUAL.via(via) };
+    let content = &uniform(template, data, route);
+    let notification = Notification { key: &effect.key, to, template, data, content, route, until };
     let sites = audience::sites(&context.mesh().state().read(), to);
     match sites {
         Ok(None) => {
-            let log_time = context.group.now();
-            let audience = {
+            let (log_time, sender) = (context.group.now(), effect.owner.instance());
+            let people = {
                 let state = context.group.state().read();
-                Audience::at(&state, to, effect.owner.instance(), state.time_of_day_at(log_time))
+                let site = sender.map_or_else(|| state.group_id().site(), |sender| state.building_of_instance(sender));
+                Audience::find(&state, to, sender, site.as_ref(), state.time_of_day_at(log_time))
             };
+            let audience = Audience::of(&context.mesh().state().read(), to, &people);
             send_to_named(context, effect, &audience, notification).await
         }
-        Ok(Some(sites)) => Some(send_to_buildings(context, &sites, notification).await),
+        Ok(Some(sites)) => Some(broadcast(context, &sites, notification).await),
         Err(problem) => Some(failed(problem)),
     }
 }
 
-/// As [`send`], for a message about a work item. `to`: what is addressed, and whom that reaches.
-pub(super) async fn send_about_work(
-    context: &ExecutorContext,
-    effect: &Effect,
-    (to, audience): (&str, &Audience),
-    data: &Value,
-    via: Option<&str>,
-    until: Instant,
-) -> Option<Outcome> {
-    send_to_named(context, effect, audience, Notification { key: &effect.key, to, template: "work-item", data, via, until }).await
+fn uniform(template: &str, data: &Value, route: Route) -> Uniform {
+    let (title, text) = mail::text(template, data);
+    let link = data.get("link").and_then(Value::as_str).filter(|link| text.contains(link)).map(str::to_owned);
+    Uniform::new(Note { title, text, link, is_urgent: route.is_urgent(), ..Note::default() })
 }
 
-async fn send_to_named(context: &ExecutorContext, effect: &Effect, audience: &Audience, notification: Notification<'_>) -> Option<Outcome> {
-    let Notification { to, template, data, until, .. } = notification;
-    let messages = if notification.via.is_none() { chat_messages(&context.group.state().read(), to, template, data) } else { Vec::new() };
-    let mailer = context.mailer().filter(|_| audience.recipients.values().any(|recipient| recipient.address.is_ok()));
-    let phones = Phones::of(context, audience, notification.via);
-    let is_direct = mailer.is_some() || !phones.contacts.is_empty();
+pub(super) async fn send_to_named(
+    context: &ExecutorContext,
+    effect: &Effect,
+    audience: &Audience,
+    notification: Notification<'_>,
+) -> Option<Outcome> {
+    let Notification { to, template, data, route, until, .. } = notification;
+    let messages = if route.via.is_none() { chat_messages(&context.group.state().read(), to, template, data) } else { Vec::new() };
+    let ways = context.deps.messenger.ways(context.mesh(), route);
+    let is_direct = audience.recipients.iter().any(|recipient| ways.can_reach(recipient));
     let has_other_way = is_direct || context.options.webhook.is_some();
     let chat_until = if has_other_way { until.min(Instant::now() + CHAT_TIME_MAX) } else { until };
-    let (mut refused, mut queued) = (None, None);
-    for message in &messages {
-        match connection_call::run(context, effect, message, chat_until).await? {
-            // The chat will not report whether it has posted the message.
+    let to_chat = post_to_chat(context, effect, &messages, chat_until);
+    let to_people = async {
+        if !is_direct {
+            return post(context, notification).await;
+        }
+        let mut tally = deliver(&ways, audience, notification).await;
+        // The webhook stands in for e-mail, also for whom a channel has missed.
+        let has_mail = audience.recipients.iter().any(|recipient| ways.has(recipient, Channel::Mail));
+        if !has_mail && !tally.not_reached.is_empty() && context.options.webhook.is_some() {
+            tally.is_posted = matches!(post(context, notification).await, Outcome::Done { .. });
+        }
+        tally.outcome(template)
+    };
+    let (in_chat, outcome) = if route.is_urgent() && is_direct {
+        let (in_chat, outcome) = tokio::join!(to_chat, to_people);
+        (in_chat?, outcome)
+    } else {
+        match to_chat.await? {
+            InChat::Posted(outcome) => return Some(outcome),
+            InChat::Queued(outcome) | InChat::Refused(outcome) if !has_other_way => return Some(outcome),
+            in_chat => (in_chat, to_people.await),
+        }
+    };
+    Some(match in_chat {
+        // After an error, the flow would repeat a message that has most likely arrived.
+        InChat::Posted(of_chat) | InChat::Queued(of_chat) if !matches!(outcome, Outcome::Done { .. }) => of_chat,
+        _ => outcome,
+    })
+}
+
+/// What became of the message in the chat channel of a role.
+enum InChat {
+    NoChannel,
+    Posted(Outcome),
+    /// The chat will not report whether it has posted the message.
+    Queued(Outcome),
+    Refused(Outcome),
+}
+
+/// `None`: another gateway continues the effect.
+async fn post_to_chat(context: &ExecutorContext, effect: &Effect, messages: &[ConnectionRequest], until: Instant) -> Option<InChat> {
+    let mut result = InChat::NoChannel;
+    for message in messages {
+        let via = ("via", Value::String(message.function.clone()));
+        match Box::pin(connection_call::run(context, effect, message, until)).await? {
             Outcome::Done { output } if output.get("queued").and_then(Value::as_bool) == Some(true) => {
-                let via = Value::String(message.function.clone());
-                queued = Some(done([("delivered", Value::Bool(false)), ("via", via), ("reason", Value::from("queued"))]));
-                break;
+                return Some(InChat::Queued(done([("delivered", Value::Bool(false)), via, ("reason", Value::from("queued"))])));
             }
-            Outcome::Done { .. } => {
-                return Some(done([("delivered", Value::Bool(true)), ("via", Value::String(message.function.clone()))]));
-            }
+            Outcome::Done { .. } => return Some(InChat::Posted(done([("delivered", Value::Bool(true)), via]))),
             outcome => {
-                tracing::warn!(template, function = %message.function, outcome = ?outcome, "the chat did not accept a notification");
-                refused = Some(outcome);
+                tracing::warn!(function = %message.function, outcome = ?outcome, "the chat did not accept a notification");
+                result = InChat::Refused(outcome);
             }
         }
     }
-    if !has_other_way && !messages.is_empty() {
-        return queued.or(refused);
-    }
-    // After an error, the flow would repeat a message that has most likely arrived.
-    let or_queued = |outcome: Outcome| queued.filter(|_| !matches!(outcome, Outcome::Done { .. })).unwrap_or(outcome);
-    if !is_direct {
-        return Some(or_queued(post(context, notification).await));
-    }
-    let has_mail = mailer.is_some();
-    let delivery = deliver(mailer, &phones, audience, notification).await;
-    // The webhook stands in for e-mail, also for whom a channel has missed.
-    let needs_post = !has_mail && !delivery.not_reached.is_empty() && context.options.webhook.is_some();
-    let is_posted = needs_post && matches!(post(context, notification).await, Outcome::Done { .. });
-    Some(or_queued(delivery.outcome(template, is_posted)))
+    Some(result)
 }
 
-async fn send_to_buildings(context: &ExecutorContext, sites: &BTreeSet<SiteId>, notification: Notification<'_>) -> Outcome {
-    let evacuation = match notification.template {
-        EVACUATION => match Evacuation::begin(context, sites, notification.data).await {
-            None => return done([("delivered", Value::Bool(false)), ("reason", Value::from("not-needed"))]),
-            needed => needed,
-        },
-        _ => None,
+async fn broadcast(context: &ExecutorContext, sites: &BTreeSet<SiteId>, notification: Notification<'_>) -> Outcome {
+    let Notification { to, template, route, .. } = notification;
+    let scope = if to == audience::ALL { Scope::Everybody } else { Scope::MayBeInside };
+    if template != EVACUATION {
+        let audience = find_in_buildings(context, sites, scope, context.group.now());
+        return send_to_buildings(context, &audience, notification).await.outcome(template);
+    }
+    let Some(evacuation) = Evacuation::begin(context, sites, notification.data).await else {
+        return done([("delivered", Value::Bool(false)), ("reason", Value::from("not-needed"))]);
     };
-    let to = evacuation.as_ref().map_or(notification.to, |evacuation| evacuation.audience(notification.to));
-    let (at, mut audience) = (context.group.now(), Audience::default());
+    let at = context.group.now();
+    let audience = find_in_buildings(context, sites, if evacuation.is_correction() { Scope::Everybody } else { scope }, at);
+    let data = &evacuation.data(&context.mesh().state().read(), sites, notification.data);
+    let content = &uniform(template, data, route);
+    let tally = send_to_buildings(context, &audience, Notification { data, content, ..notification }).await;
+    evacuation_message::record(context, &audience, &tally.not_reached, at, evacuation.is_drill).await;
+    tally.outcome(template)
+}
+
+/// By what the mesh group and the group of each building know. `at`: now, in the log.
+pub(super) fn find_in_buildings(context: &ExecutorContext, sites: &BTreeSet<SiteId>, scope: Scope, at: Timestamp) -> Audience {
+    let mut buildings = Vec::new();
     for site in sites {
         let mut known = Known::of(&context.mesh().state().read(), site);
         // In doubt, the group of another site would claim a person for its own building.
@@ -157,122 +201,34 @@ async fn send_to_buildings(context: &ExecutorContext, sites: &BTreeSet<SiteId>, 
             let local = Known::of(&own.state().read(), site);
             known = known.merge(local, offset_between(own, context.mesh()));
         }
-        audience.add_building(&context.mesh().state().read(), to, site, &known, at);
+        buildings.push((site.clone(), known));
     }
-    let data = evacuation.as_ref().map(|evacuation| evacuation.data(&context.mesh().state().read(), sites, notification.data));
-    let notification = Notification { data: data.as_ref().unwrap_or(notification.data), ..notification };
-    // The last tenth of the time is for the roll calls.
+    Audience::in_buildings(&context.mesh().state().read(), &buildings, scope, at)
+}
+
+/// Leaves the last tenth of the time, so that the roll calls can record the result.
+pub(super) async fn send_to_buildings(context: &ExecutorContext, audience: &Audience, notification: Notification<'_>) -> Tally {
     let until = notification.until - notification.until.saturating_duration_since(Instant::now()) / 10;
-    let phones = Phones::of(context, &audience, notification.via);
-    let (mut delivery, (is_posted, guests)) = tokio::join!(
-        deliver(context.mailer(), &phones, &audience, Notification { until, ..notification }),
-        post_to_audience(context, &audience, Notification { until: until.min(Instant::now() + WEBHOOK_TIME_MAX), ..notification }),
+    let ways = context.deps.messenger.ways(context.mesh(), notification.route);
+    let (mut tally, (is_posted, guests)) = tokio::join!(
+        deliver(&ways, audience, Notification { until, ..notification }),
+        post_to_audience(context, audience, Notification { until: until.min(Instant::now() + WEBHOOK_TIME_MAX), ..notification }),
     );
-    delivery.not_reached.retain(|person, _| !guests.contains(person));
-    if let Some(evacuation) = &evacuation {
-        evacuation.record(context, &audience, &delivery.not_reached, at).await;
-    }
-    delivery.outcome(notification.template, is_posted)
+    tally.not_reached.retain(|person, _| !guests.contains(person));
+    Tally { is_posted, ..tally }
 }
 
-/// By e-mail and through channels. The second way takes those whom the first has missed; an evacuation takes both at once.
-async fn deliver(mailer: Option<Mailer>, phones: &Phones<'_>, audience: &Audience, notification: Notification<'_>) -> Delivery {
-    let (now, nobody) = (Instant::now(), BTreeSet::new());
-    let halfway = now + notification.until.saturating_duration_since(now) / 2;
-    let first = if phones.contacts.is_empty() { notification } else { Notification { until: halfway, ..notification } };
-    let (mut delivery, texts) = if notification.template == EVACUATION {
-        tokio::join!(send_mail(mailer, audience, &nobody, notification), phones.send(|_| true, notification))
-    } else if notification.via.is_some() {
-        let texts = phones.send(|_| true, first).await;
-        let reached = texts.iter().filter(|(_, sent)| sent.failure.is_none()).map(|(person, _)| person.clone()).collect();
-        (send_mail(mailer, audience, &reached, notification).await, texts)
-    } else {
-        let delivery = send_mail(mailer, audience, &nobody, first).await;
-        let texts = phones.send(|person| delivery.not_reached.contains_key(person), notification).await;
-        (delivery, texts)
-    };
-    for (person, sent) in texts {
-        match sent.problem() {
-            Some(problem) => _ = delivery.problem.get_or_insert(problem),
-            None if delivery.not_reached.remove(&person).is_some() || notification.via.is_some() => {
-                delivery.channel = Some(sent.connection)
-            }
-            None => {}
+async fn deliver(ways: &Ways<'_>, audience: &Audience, Notification { key, content, until, .. }: Notification<'_>) -> Tally {
+    let deliveries = Box::pin(ways.deliver(key, &audience.recipients, content, until)).await;
+    let mut tally = Tally { recipients: deliveries.len(), not_reached: BTreeMap::new(), problem: None, via: None, is_posted: false };
+    for (recipient, delivery) in audience.recipients.iter().zip(&deliveries) {
+        tally.not_reached.extend(delivery.not_reached(recipient).map(|reason| (recipient.person.clone(), reason)));
+        tally.problem = tally.problem.or_else(|| delivery.problem());
+        if delivery.is_delivered() && !matches!(delivery.mail, Some(Ok(()))) {
+            tally.via = delivery.via().map(str::to_owned);
         }
     }
-    delivery
-}
-
-/// Those of the audience whom one of the channels reaches.
-pub(super) fn contacts(mesh: &State, audience: &Audience, channels: &Channels) -> Vec<(PersonId, Contact)> {
-    if channels.is_empty() {
-        return Vec::new();
-    }
-    let contacts = audience.recipients.iter().filter_map(|(person, recipient)| {
-        let contact = match (&recipient.phone, mesh.person(person)) {
-            (Some(phone), _) => [(PHONE.into(), phone.as_str().into())].into(),
-            (None, known) => known.filter(|known| known.is_active())?.contact.clone(),
-        };
-        channels.reach(&contact).then(|| (person.clone(), contact))
-    });
-    contacts.collect()
-}
-
-/// The recipients whom a channel reaches.
-struct Phones<'a> {
-    channels: Channels<'a>,
-    contacts: Vec<(PersonId, Contact)>,
-}
-
-impl<'a> Phones<'a> {
-    fn of(context: &'a ExecutorContext, audience: &Audience, via: Option<&str>) -> Self {
-        let mesh = context.mesh().state().read();
-        let mut channels = Channels::of(&context.deps.connections, &mesh);
-        if let Some(via) = via {
-            channels = channels.named(via);
-        }
-        Self { contacts: contacts(&mesh, audience, &channels), channels }
-    }
-
-    async fn send(&self, is_meant: impl Fn(&str) -> bool, notification: Notification<'_>) -> Vec<(PersonId, Sent)> {
-        let (subject, text) = mail::text(notification.template, notification.data);
-        let text = &format!("{subject}\n{text}");
-        let mut messages = Vec::new();
-        for (number, (person, contact)) in self.contacts.iter().enumerate().filter(|(_, (person, _))| is_meant(person)) {
-            messages.push(async move {
-                let key = format!("{}.{number}", notification.key);
-                Some((person.clone(), Box::pin(self.channels.send(&key, contact, text, notification.until)).await?))
-            });
-        }
-        let sent: Vec<_> = futures::stream::iter(messages).buffer_unordered(MESSAGES_AT_ONCE).collect().await;
-        sent.into_iter().flatten().collect()
-    }
-}
-
-/// `reached`: they need no e-mail.
-async fn send_mail(mailer: Option<Mailer>, audience: &Audience, reached: &BTreeSet<PersonId>, notification: Notification<'_>) -> Delivery {
-    let Notification { key, template, data, until, .. } = notification;
-    let mut failures = HashMap::new();
-    if let Some(mailer) = &mailer {
-        let addresses: BTreeSet<&Address> = audience
-            .recipients
-            .iter()
-            .filter(|(person, _)| !reached.contains(*person))
-            .filter_map(|(_, recipient)| recipient.address.as_ref().ok())
-            .collect();
-        let addresses = addresses.into_iter().cloned().collect();
-        failures.extend(mailer.send(key, addresses, template, data, until).await);
-    }
-    let reason = |address: &Result<Address, NotReached>| match address {
-        Err(reason) => Some(*reason),
-        Ok(_) if mailer.is_none() => Some(NotReached::NoMailServer),
-        Ok(address) => {
-            failures.get(address).map(|problem| if mail::is_refusal(problem) { NotReached::Refused } else { NotReached::Unavailable })
-        }
-    };
-    let not_reached =
-        audience.recipients.iter().filter_map(|(person, recipient)| Some((person.clone(), reason(&recipient.address)?))).collect();
-    Delivery { recipients: audience.recipients.len(), not_reached, problem: failures.into_values().next(), channel: None }
+    tally
 }
 
 async fn post(context: &ExecutorContext, Notification { key, to, template, data, until, .. }: Notification<'_>) -> Outcome {
@@ -287,21 +243,22 @@ async fn post_to_audience(context: &ExecutorContext, audience: &Audience, notifi
     }
     let is_posted = matches!(post(context, notification).await, Outcome::Done { .. });
     let mut posts = Vec::new();
-    for (number, (person, recipient)) in audience.recipients.iter().enumerate() {
-        let Some(phone) = &recipient.phone else { continue };
+    for (number, recipient) in audience.recipients.iter().enumerate().filter(|(_, recipient)| recipient.is_outsider) {
+        let Some(phone) = recipient.contact.get(PHONE) else { continue };
         posts.push(async move {
             let key = format!("{}.{number}", notification.key);
             let outcome = post(context, Notification { key: &key, to: phone, ..notification }).await;
-            matches!(outcome, Outcome::Done { .. }).then(|| person.clone())
+            matches!(outcome, Outcome::Done { .. }).then(|| recipient.person.clone())
         });
     }
     let accepted: Vec<Option<PersonId>> = futures::stream::iter(posts).buffer_unordered(POSTS_MAX).collect().await;
     (is_posted, accepted.into_iter().flatten().collect())
 }
 
-impl Delivery {
-    /// An error if there were recipients and the message has left on no way. `is_posted`: the webhook has accepted it.
-    fn outcome(self, template: &str, is_posted: bool) -> Outcome {
+impl Tally {
+    /// An error if there were recipients and the message has left on no way.
+    pub fn outcome(self, template: &str) -> Outcome {
+        let is_posted = self.is_posted;
         let reached = self.recipients - self.not_reached.len();
         if !self.not_reached.is_empty() {
             let problem = self.problem.as_ref().and_then(|problem| problem.detail.as_deref()).unwrap_or_default();
@@ -316,7 +273,7 @@ impl Delivery {
         };
         done([
             ("delivered", Value::Bool(if reached == 0 { is_posted } else { self.not_reached.is_empty() })),
-            ("via", Value::from(if reached == 0 && is_posted { "webhook" } else { self.channel.as_deref().unwrap_or("mail") })),
+            ("via", Value::from(if reached == 0 && is_posted { "webhook" } else { self.via.as_deref().unwrap_or("mail") })),
             ("reached", Value::Int(reached as i64)),
             ("notReached", Value::Int(self.not_reached.len() as i64)),
             ("missed", Value::array(self.not_reached.iter().take(NAMED_MAX).map(name).collect())),

@@ -1,9 +1,10 @@
 //! The effects of visits: the comparison with the watch list, and messages. A message is written when it is sent, from the visit as it is then.
-//! It goes by e-mail and to the phone, otherwise to the webhook of the operator.
+//! It goes by the channels of its recipient, otherwise to the webhook of the operator.
 
-use super::channels::{Channels, Contact, MESSAGES_AT_ONCE, PHONE, Reason, Sent};
+use super::channels::{MESSAGES_AT_ONCE, Reason, Sent};
 use super::context::ExecutorContext;
-use super::links;
+use super::messenger::{self, Note, Post, Route, Ways};
+use super::{links, work_notice};
 use crate::auth::credential_token::{self, Content};
 use crate::auth::visit_link::VisitLink;
 use crate::auth::work_item_link::Question;
@@ -12,7 +13,6 @@ use crate::provisioning::system_codes::SystemCodes;
 use crate::visits::{Method, Reception, calendar_file, emergency_at, guest_view, open_entries, system_codes, unconfirmed_doors};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use futures::StreamExt;
-use lettre::Address;
 use serde_json::json;
 use spalla_api::access::visits::guests::{GuestView, SystemCode};
 use spalla_api::letters::{Draft, Mail, PICTURE, system_picture};
@@ -20,13 +20,13 @@ use spalla_consensus::GroupRef;
 use spalla_engine::core::duty;
 use spalla_engine::state::journey::StepKind;
 use spalla_engine::state::visit::Visit;
-use spalla_engine::state::work_item::WorkItemKind;
+use spalla_engine::state::work_item::WorkItem;
 use spalla_engine::{Effect, Outcome};
-use spalla_shared::id::{DeviceId, InstanceId, WorkItemId};
+use spalla_shared::id::{DeviceId, InstanceId};
 use spalla_shared::outside_text::{Texts, unmark};
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
-use spalla_systems::mail::{self, Attachment, Letter, Mailer, NotSent, Occasion};
+use spalla_systems::mail::{Attachment, Letter, Mailer, NotSent, Occasion};
 use spalla_systems::outcome::{done, failed};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -70,11 +70,14 @@ pub async fn send(context: &ExecutorContext, effect: &Effect, id: &InstanceId, a
         None => message.to_visitor().into_iter().collect(),
     };
     message.step = (recipients.len() == 1).then(|| format!("{about} {}", to.unwrap_or("visitor")).into());
-    let mailer = context.mailer();
-    let channels = Channels::of(&context.deps.connections, &context.mesh().state().read());
+    let is_texted = to.is_none_or(|to| {
+        let mesh = context.mesh().state().read();
+        !to.starts_with("role:") && Reception::of_visit(&mesh, &visit).is_some_and(|reception| reception.texts_hosts())
+    });
+    let ways = context.deps.messenger.ways(context.mesh(), if is_texted { Route::WITH_TEXT } else { Route::USUAL });
     let mut sending = Vec::new();
     for (number, recipient) in recipients.iter().enumerate() {
-        sending.push(message.deliver(format!("{}.{number}", effect.key), recipient, mailer.as_ref(), &channels, until));
+        sending.push(message.deliver(format!("{}.{number}", effect.key), recipient, &ways, until));
     }
     let deliveries: Vec<Delivery> = futures::stream::iter(sending).buffered(MESSAGES_AT_ONCE).collect().await;
     if to.is_none() && deliveries.iter().all(|delivery| delivery.via().is_none()) && message.is_overtaken(effect) {
@@ -83,7 +86,7 @@ pub async fn send(context: &ExecutorContext, effect: &Effect, id: &InstanceId, a
     }
     let reason = match () {
         () if recipients.is_empty() => "no-recipient",
-        () if recipients.iter().all(|recipient| recipient.address.is_none()) => "no-address",
+        () if recipients.iter().all(|recipient| recipient.person.address.is_err()) => "no-address",
         () => "no-mail-server",
     };
     outcome(&deliveries, reason)
@@ -121,19 +124,20 @@ async fn fetch_codes(context: &ExecutorContext, visit: &Visit, until: Instant) -
 struct Delivery {
     /// `mail` or `webhook`.
     letter: Option<Result<&'static str, NotSent>>,
-    text: Option<Sent>,
+    /// Text, chat and push, as far as they were tried.
+    others: Vec<Sent>,
 }
 
 impl Delivery {
     fn via(&self) -> Option<&str> {
-        let text = self.text.as_ref().filter(|sent| sent.failure.is_none()).map(|sent| &*sent.connection);
-        self.letter.as_ref().and_then(|letter| letter.as_ref().ok().copied()).or(text)
+        let other = self.others.iter().find(|sent| sent.failure.is_none()).map(|sent| &*sent.connection);
+        self.letter.as_ref().and_then(|letter| letter.as_ref().ok().copied()).or(other)
     }
 
     /// For the flow, which may try again. A text that was refused, or may have left, is not worth that.
     fn problem(&self) -> Option<NotSent> {
-        let text = self.text.as_ref().filter(|sent| sent.failure.as_ref().is_some_and(|failure| failure.reason == Reason::Unavailable));
-        self.letter.clone().and_then(Result::err).or_else(|| text?.problem().map(NotSent::from))
+        let other = self.others.iter().find(|sent| sent.failure.as_ref().is_some_and(|failure| failure.reason == Reason::Unavailable));
+        self.letter.clone().and_then(Result::err).or_else(|| other?.problem().map(NotSent::from))
     }
 }
 
@@ -153,7 +157,7 @@ fn outcome(deliveries: &[Delivery], reason: &str) -> Outcome {
         }
         (Some(_), _) => {}
     }
-    if deliveries.iter().any(|delivery| delivery.text.is_some()) && (via.is_none() || not_reached == 0) {
+    if deliveries.iter().any(|delivery| !delivery.others.is_empty()) && (via.is_none() || not_reached == 0) {
         output.push(("ways", ways(deliveries)));
     }
     Outcome::Done { output: Value::object(output) }
@@ -162,13 +166,13 @@ fn outcome(deliveries: &[Delivery], reason: &str) -> Outcome {
 /// One entry for each way and result. Failures are first, so that the last step of the visit shows whether the message has left.
 fn ways(deliveries: &[Delivery]) -> Value {
     let mut ways = BTreeMap::new();
-    for Delivery { letter, text } in deliveries {
+    for Delivery { letter, others } in deliveries {
         ways.extend(
             letter
                 .as_ref()
                 .map(|letter| ((letter.is_ok(), None), letter.as_ref().err().and_then(|not_sent| not_sent.problem.detail.as_deref()))),
         );
-        if let Some(Sent { connection, failure }) = text {
+        for Sent { connection, failure } in others {
             ways.insert((failure.is_none(), Some(&**connection)), failure.as_ref().map(|failure| failure.reason.as_str()));
         }
     }
@@ -197,14 +201,52 @@ struct Message<'a> {
 struct Recipient {
     /// For the webhook: `user:ID`, a phone number or an address.
     name: String,
-    address: Option<Address>,
-    contact: Contact,
-    /// Gets a text message also if the e-mail is accepted.
-    is_always_texted: bool,
+    person: messenger::Recipient,
     link: Option<String>,
-    /// The title of the work item that the link leads to.
-    question: Option<Arc<str>>,
-    work_item: Option<WorkItemId>,
+    /// The work item that the link leads to.
+    question: Option<WorkItem>,
+    /// The link answers it without a login.
+    is_own_link: bool,
+}
+
+/// The message to one recipient.
+struct Addressed<'a> {
+    message: &'a Message<'a>,
+    recipient: &'a Recipient,
+    mailer: Option<&'a Mailer>,
+}
+
+impl messenger::Content for Addressed<'_> {
+    fn note(&self, _: &messenger::Recipient) -> Note {
+        let Self { message, recipient, .. } = self;
+        let short = message.draft(recipient).short;
+        let (title, text) = short.split_once('\n').unwrap_or((&short, ""));
+        let answers = match (&recipient.question, &recipient.link) {
+            (Some(item), Some(link)) if recipient.is_own_link => {
+                work_notice::answers(&message.context.options.writer.letters, message.language_of(recipient), item, link)
+            }
+            _ => Vec::new(),
+        };
+        // Somebody is waiting.
+        let is_urgent = matches!(message.about, "question" | "arrival");
+        Note {
+            title: title.into(),
+            text: text.into(),
+            link: recipient.link.clone(),
+            answers,
+            topic: Some(message.id.to_string()),
+            is_urgent,
+        }
+    }
+
+    fn post(&self, _: &messenger::Recipient) -> Post {
+        let letter = self.message.letter(self.recipient, self.mailer);
+        if REPEATED_BY_FLOW.contains(&self.message.about) { Post::Repeated(letter) } else { Post::Queued(letter) }
+    }
+
+    fn is_current(&self) -> bool {
+        self.message.is_current()
+    }
 }
 
 impl<'a> Message<'a> {
@@ -216,7 +258,8 @@ impl<'a> Message<'a> {
         let emergency = site.and_then(|site| emergency_at(context.mesh(), std::slice::from_ref(&context.group), site)).map(str::to_owned);
         let mesh = context.mesh().state().read();
         let pass = visit.pass_credential().filter(|pass| about == "pass" && pass.revoked_at.is_none());
-        let token = pass.and_then(|pass| credential_token::sign(&Content::of(&pass, &options.issuer), &options.signing_key.current()).ok());
+        let token =
+            pass.and_then(|pass| credential_token::sign(&Content::of(&pass, &options.issuer), &options.writer.signing_key.current()).ok());
         let token = token.map(|token| code.unwrap_or(token));
         let is_elsewhere = mesh.started_gateway(&options.node).is_some_and(|own| Some(&own.site) != visit.site.as_ref());
         let of_building = if is_elsewhere { visit.site.as_ref().and_then(|site| mesh.api_of_site(site)) } else { None };
@@ -227,11 +270,11 @@ impl<'a> Message<'a> {
             about,
             view: GuestView {
                 emergency,
-                ..guest_view(&mesh, series.first().map_or(visit, |(_, first)| first), &options.organisation, now).with_token(token)
+                ..guest_view(&mesh, series.first().map_or(visit, |(_, first)| first), &options.writer.organisation, now).with_token(token)
             },
             system_codes: Vec::new(),
             language: Reception::of_visit(&mesh, visit).map_or_else(|| "en".into(), |reception| reception.language().into()),
-            base_url: of_building.map_or_else(|| options.public_url.clone(), ToString::to_string),
+            base_url: of_building.map_or_else(|| options.writer.public_url.clone(), ToString::to_string),
             series,
             step: None,
         }
@@ -240,16 +283,16 @@ impl<'a> Message<'a> {
     fn to_visitor(&self) -> Option<Recipient> {
         let visitor = &self.visit.visitor;
         let (id, first) = self.series.first().map_or((self.id, self.visit), |(id, first)| (id, first));
-        let token =
-            VisitLink::lasting(id, first).token(&self.context.options.signing_key.current()).filter(|_| self.about != "cancellation");
+        let token = VisitLink::lasting(id, first)
+            .token(&self.context.options.writer.signing_key.current())
+            .filter(|_| self.about != "cancellation");
+        let name = visitor.phone.as_ref().or(visitor.email.as_ref())?.to_string();
         Some(Recipient {
-            name: visitor.phone.as_ref().or(visitor.email.as_ref())?.to_string(),
-            address: visitor.email.as_ref().and_then(|email| email.parse().ok()),
-            contact: visitor.phone.iter().map(|phone| (PHONE.into(), phone.clone())).collect(),
-            is_always_texted: true,
+            person: messenger::Recipient::outsider(&name, visitor.email.as_deref(), visitor.phone.as_deref()),
+            name,
             link: token.map(|token| format!("{}/guest/{token}", self.base_url)),
             question: None,
-            work_item: None,
+            is_own_link: false,
         })
     }
 
@@ -260,25 +303,21 @@ impl<'a> Message<'a> {
             let asked = state.open_work_items().filter(|item| item.owner.instance() == effect.owner.instance() && *item.to == *to);
             asked.filter(|_| self.about == "question").max_by_key(|item| item.created_at).map(|item| Question::of(&state, item))
         };
-        let title = question.as_ref().map(|question| match &question.item.kind {
-            WorkItemKind::Approval { question: title, .. } | WorkItemKind::Task { title, .. } => title.clone(),
-        });
         let (mut recipients, mut linked) = (Vec::new(), Vec::new());
         {
             let mesh = self.context.mesh().state().read();
-            let texts_hosts = Reception::of_visit(&mesh, self.visit).is_some_and(|reception| reception.texts_hosts());
+            let signing_key = &self.context.options.writer.signing_key;
             for person in duty::reached(&mesh, to, self.visit.site.as_ref(), self.context.group.time_of_day().now) {
-                let link = question.as_ref().and_then(|question| links::path(self.context, &mesh, question, &person.id));
+                let link = question.as_ref().and_then(|question| links::path(signing_key, &mesh, question, &person.id));
                 linked.extend(link.as_ref().map(|_| person.id.clone()));
+                let is_own_link = link.is_some();
                 let path = link.or_else(|| question.as_ref().map(links::page)).unwrap_or_else(|| format!("/visits/{}", self.id));
                 recipients.push(Recipient {
-                    address: mail::address_of(&mesh, &person.id),
-                    contact: person.contact.clone(),
-                    is_always_texted: texts_hosts && !to.starts_with("role:"),
+                    person: messenger::Recipient::of(&mesh, &person.id, None),
                     name: format!("user:{}", person.id),
                     link: Some(format!("{}{path}", self.base_url)),
-                    question: title.clone(),
-                    work_item: question.as_ref().map(|question| question.item.id.clone()),
+                    question: question.as_ref().map(|question| question.item.clone()),
+                    is_own_link,
                 });
             }
         }
@@ -288,36 +327,12 @@ impl<'a> Message<'a> {
         Ok(recipients)
     }
 
-    async fn deliver(
-        &self,
-        key: String,
-        recipient: &Recipient,
-        mailer: Option<&Mailer>,
-        channels: &Channels<'_>,
-        until: Instant,
-    ) -> Delivery {
-        let (now, has_channel) = (Instant::now(), channels.reach(&recipient.contact));
-        // A mail server that hangs must leave time for the text message.
-        let mail_until = if has_channel { now + until.saturating_duration_since(now) / 2 } else { until };
-        let mail = async {
-            let (mailer, address) = mailer.zip(recipient.address.clone())?;
-            let letter = self.letter(recipient, mailer);
-            let sent = match REPEATED_BY_FLOW.contains(&self.about) {
-                true => Box::pin(mailer.send_letter(&key, address, &letter, mail_until, || self.is_current())).await.map_err(NotSent::from),
-                false => Box::pin(mailer.send_or_queue(&key, address, &letter, mail_until)).await,
-            };
-            Some(sent.map(|_| "mail"))
-        };
-        let text =
-            async { Box::pin(channels.send(&key, &recipient.contact, &has_channel.then(|| self.draft(recipient).short)?, until)).await };
-        let (letter, text) = if recipient.is_always_texted {
-            tokio::join!(mail, text)
-        } else {
-            let letter = mail.await;
-            let text = if matches!(letter, Some(Ok(_))) { None } else { text.await };
-            (letter, text)
-        };
-        let mut delivery = Delivery { letter, text };
+    async fn deliver(&self, key: String, recipient: &Recipient, ways: &Ways<'_>, until: Instant) -> Delivery {
+        let content = Addressed { message: self, recipient, mailer: ways.mailer.as_ref() };
+        let deliveries = Box::pin(ways.deliver(&key, std::slice::from_ref(&recipient.person), &content, until)).await;
+        let messenger::Delivery { push, chat, text, mail } = deliveries.into_iter().next().unwrap_or_default();
+        let mut delivery =
+            Delivery { letter: mail.map(|sent| sent.map(|()| "mail")), others: [text, chat, push].into_iter().flatten().collect() };
         if delivery.letter.is_none() && delivery.via().is_none() && self.context.options.webhook.is_some() {
             delivery.letter = Some(Box::pin(self.post(&key, recipient, until)).await.map(|()| "webhook").map_err(NotSent::from));
         }
@@ -346,20 +361,24 @@ impl<'a> Message<'a> {
         has_newer || visit.state.has_ended() && self.about != "cancellation"
     }
 
+    fn language_of<'r>(&'r self, recipient: &'r Recipient) -> &'r str {
+        recipient.person.language(&self.language)
+    }
+
     fn draft(&self, recipient: &Recipient) -> Mail {
         let dates = self.series.iter().filter(|_| self.series.len() > 1).filter_map(|(_, visit)| visit.from.map(|from| from.to_rfc3339()));
-        (self.context.options.write_visit_mail)(&Draft {
-            language: &self.language,
+        (self.context.options.writer.letters.visit)(&Draft {
+            language: self.language_of(recipient),
             about: self.about,
             visit: &self.view,
             system_codes: &self.system_codes,
             dates: &dates.collect::<Vec<_>>(),
             link: recipient.link.as_deref(),
-            question: recipient.question.as_deref(),
+            question: recipient.question.as_ref().map(|item| &**item.title()),
         })
     }
 
-    fn letter(&self, recipient: &Recipient, mailer: &Mailer) -> Letter {
+    fn letter(&self, recipient: &Recipient, mailer: Option<&Mailer>) -> Letter {
         let mail = self.draft(recipient);
         let method = match self.about {
             "cancellation" => Some(Method::Cancel),
@@ -368,7 +387,7 @@ impl<'a> Message<'a> {
         };
         let calendar = method.map(|method| {
             let texts = (&*mail.calendar_summary, &*mail.calendar_description);
-            let organizer = mailer.from().map(|from| from.email.to_string()).unwrap_or_default();
+            let organizer = mailer.and_then(|mailer| mailer.from().ok()).map(|from| from.email.to_string()).unwrap_or_default();
             let file = calendar_file(method, &self.series, texts, &self.view.building, &organizer);
             let media_type = format!("text/calendar; method={}; charset=utf-8", method.as_str());
             Attachment { name: "visit.ics".into(), media_type, bytes: file.into_bytes() }
@@ -392,7 +411,7 @@ impl<'a> Message<'a> {
         Occasion {
             group: self.context.group.id().clone(),
             index: self.context.group.applied_index(),
-            work_item: recipient.work_item.clone(),
+            work_item: recipient.question.as_ref().map(|item| item.id.clone()),
             visit: Some(self.id.clone()),
             pass: self.visit.credential.clone().filter(|_| self.about == "pass"),
             step: self.step.clone(),

@@ -1,15 +1,15 @@
-//! Writes and sends the messages and voice calls that the engine requests about a work item.
+//! Sends the messages and voice calls that the engine requests about a work item.
 
 use super::audience::Audience;
-use super::channels::{Channels, PHONE};
+use super::channels::{Channels, Note};
 use super::context::ExecutorContext;
-use super::notification;
-use super::work_item_mail::{language_at, plain_title};
+use super::messenger::{Recipient, Route};
+use super::notification::{self, Notification};
+use super::work_notice::{self, WorkNotice};
 use crate::auth::work_item_link::WorkItemLink;
-use crate::visits::building_view;
-use spalla_api::letters::WorkDraft;
 use spalla_engine::core::work_items;
 use spalla_engine::core::work_messages::Message;
+use spalla_engine::state::effect::Owner;
 use spalla_engine::{Effect, Outcome};
 use spalla_shared::id::WorkItemId;
 use spalla_shared::problem::Problem;
@@ -32,72 +32,78 @@ pub async fn send(
 ) -> Option<Outcome> {
     let (message, id) = about;
     let log_time = context.group.now();
-    let (item, site, to, audience) = {
+    let (item, site, is_alarm, to, people) = {
         let state = context.group.state().read();
         let Some(item) = state.open_work_item(&id).cloned() else { return Some(not_sent("not-needed")) };
         let now = state.time_of_day_at(log_time);
         let site = state.building_of_work_item(&item);
+        let is_alarm = work_notice::is_alarm(&state, &item);
+        let is_added = *to != item.to;
         let to = work_items::widened(&state, &item, to, site.as_ref(), now);
-        let mut audience = Audience::at(&state, to.strip_prefix(LINK).unwrap_or(&to), item.owner.instance(), now);
-        audience.recipients.retain(|person, _| !item.excludes(person));
-        (item, site, to, audience)
-    };
-    let (title, language, building, organisation) = {
-        let mesh = context.mesh().state().read();
-        let organisation = mesh.organisation_title().unwrap_or(&context.options.organisation).to_owned();
-        let building = site.as_ref().map(|site| building_view(&mesh, site, &organisation).title);
-        (plain_title(&mesh, &item), language_at(&mesh, site.as_ref()), building, organisation)
+        let find = |to: &str| Audience::find(&state, to.strip_prefix(LINK).unwrap_or(to), item.owner.instance(), site.as_ref(), now);
+        let mut people = find(&to);
+        people.retain(|person| !item.excludes(person));
+        // The first recipients of an alarm have a message of their own at the same time.
+        if is_alarm && is_added && message != Message::Call && item.added.first() == Some(&to) {
+            let first = find(&item.to);
+            people.retain(|person| !first.contains(person));
+            if people.is_empty() {
+                return Some(not_sent("not-needed"));
+            }
+        }
+        (item, site, is_alarm, to, people)
     };
     let address = to.strip_prefix(LINK);
-    let path = match address {
-        Some(_) => WorkItemLink::for_outsider(id).path(&context.options.signing_key.current()).unwrap_or_default(),
-        None => format!("/my-work/{id}"),
+    let writer = &context.options.writer;
+    let (audience, mut notice) = {
+        let mesh = context.mesh().state().read();
+        (Audience::of(&mesh, address.unwrap_or(&to), &people), WorkNotice::new(writer, &mesh, &item, site.as_ref(), is_alarm))
     };
-    let link = format!("{}{path}", context.options.public_url);
-    let (subject, ..) = (context.options.write_work_mail)(&WorkDraft {
-        language: &language,
-        organisation: &organisation,
-        building: building.as_deref(),
-        title: &title,
-        is_change: false,
-        problem: None,
-        is_over: false,
-        is_overdue: item.is_overdue(),
-        late_minutes: None,
-        link: &link,
-    });
-    let sender = building
-        .filter(|building| *building != organisation)
-        .map_or(organisation.clone(), |building| format!("{organisation}, {building}"));
-    if message == Message::Call {
-        return Some(call(context, effect, &audience, (&format!("{sender}. {subject}."), &language), until).await);
+    if address.is_some() {
+        let path = WorkItemLink::for_outsider(id).path(&writer.signing_key.current()).unwrap_or_default();
+        notice.link = format!("{}{path}", writer.public_url);
     }
-    let data = Value::object([("subject", Value::from(subject)), ("text", Value::from(format!("{sender}\n{link}")))]);
-    // Whoever is on duty is rarely at a desk.
-    let via = to.starts_with(DUTY).then_some(PHONE);
-    let outcome = notification::send_about_work(context, effect, (address.unwrap_or(&to), &audience), &data, via, until).await?;
+    let subject = notice.letter(&notice.language).subject;
+    if message == Message::Call {
+        let text = Note::titled(&format!("{}. {subject}.", notice.sender()));
+        return Some(call(context, effect, &audience.recipients, (&text, &notice.language), until).await);
+    }
+    let route = if is_alarm && (item.is_overdue() || item.owner == Owner::Detached) {
+        Route::ALL
+    } else if to.starts_with(DUTY) {
+        Route::WITH_TEXT
+    } else {
+        Route::USUAL
+    };
+    let ways = context.deps.messenger.ways(context.mesh(), route);
+    notice.add_answers([&context.group, context.mesh()], &ways, &audience.recipients, &effect.key).await;
+    notice.share_letters(&audience.recipients);
+    let data = Value::object([("subject", Value::from(subject)), ("text", Value::from(format!("{}\n{}", notice.sender(), notice.link)))]);
+    let to = address.unwrap_or(&to);
+    let notification = Notification { key: &effect.key, to, template: "work-item", data: &data, content: &notice, route, until };
     // The error of a service can repeat the link, which must stay out of the log.
-    Some(match outcome {
+    Some(match notification::send_to_named(context, effect, &audience, notification).await? {
         Outcome::Failed { problem } => failed(Problem { detail: None, ..problem }),
         other => other,
     })
 }
 
-async fn call(context: &ExecutorContext, effect: &Effect, audience: &Audience, (text, language): (&str, &str), until: Instant) -> Outcome {
-    let (channels, contacts) = {
-        let mesh = context.mesh().state().read();
-        let channels = Channels::of(&context.deps.connections, &mesh).calling(language);
-        let contacts = notification::contacts(&mesh, audience, &channels);
-        (channels, contacts)
-    };
-    if contacts.is_empty() {
+async fn call(
+    context: &ExecutorContext,
+    effect: &Effect,
+    people: &[Recipient],
+    (text, language): (&Note, &str),
+    until: Instant,
+) -> Outcome {
+    let channels = &Channels::of(&context.deps.connections, &context.mesh().state().read()).calling(language);
+    let mut calls = Vec::new();
+    for (number, person) in people.iter().filter(|person| channels.reach(&person.contact)).take(CALLS_MAX).enumerate() {
+        calls.push(async move { Box::pin(channels.send(&format!("{}.{number}", effect.key), &person.contact, text, until)).await });
+    }
+    if calls.is_empty() {
         let detail = "no one was called; add a connection that makes voice calls, and enter the phone numbers of the recipients";
         return failed(Problem::standard("configuration", 500, detail));
     }
-    let calls = contacts.iter().take(CALLS_MAX).enumerate().map(|(number, (_, contact))| {
-        let channels = &channels;
-        async move { Box::pin(channels.send(&format!("{}.{number}", effect.key), contact, text, until)).await }
-    });
     let results: Vec<_> = futures::future::join_all(calls).await.into_iter().flatten().map(|sent| sent.problem()).collect();
     let reached = results.iter().filter(|problem| problem.is_none()).count();
     match results.into_iter().flatten().next() {

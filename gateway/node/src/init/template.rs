@@ -150,6 +150,8 @@ folder = "secrets"
 # secret_file = "webhook.secret"
 # Called every 20 s while doors work, for a service that alerts you when the calls stop. A single gateway needs this.
 # heartbeat = "https://example.com/ping/spalla"
+# Push services in your own network. Those of browsers are on the internet, and need no entry.
+# push_services = ["https://push.example.com"]
 # A mail server for this gateway only, in place of that of the mesh (`spalla mail set`).
 # `login` is a file in the folder `secrets` with `hosts`, `username` and `password`.
 # [notify.mail]

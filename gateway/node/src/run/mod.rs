@@ -22,6 +22,8 @@ use crate::devices::mqtt::{LoginOptions, MqttDriver};
 use crate::effects::deferred_mail::DeferredMail;
 use crate::effects::feeds::read_feeds;
 use crate::effects::mail_server::MailSettings;
+use crate::effects::messenger::{Messenger, Push, Writer};
+use crate::effects::work_announcer::WorkAnnouncer;
 use crate::effects::{CONNECTIONS_PREFIX, ConnectionService, Connections, ExecutorDeps, ExecutorOptions, MeshGateways};
 use crate::ingress::{EVENTS_PER_DAY_DEFAULT, Ingress};
 use crate::mesh::disk_alarm::watch_disk;
@@ -50,6 +52,7 @@ use spalla_shared::time::Timestamp;
 use spalla_systems::http::{HttpClient, LocalCalls};
 use spalla_systems::notification_webhook::Webhook;
 use spalla_systems::secrets::SecretFolder;
+use spalla_systems::web_push::PushClient;
 use spalla_systems::workbook::Workbooks;
 use std::path::Path;
 use std::process::ExitCode;
@@ -209,32 +212,35 @@ async fn serve(
     let providers = Providers::new(single_sign_on, entered.clone(), config.public_url());
     let authenticator = Authenticator::new(config.node, group.clone(), token.trim(), config.api.setup_code.clone(), signing_key.clone());
     let authenticator = Arc::new(authenticator.with_single_sign_on(providers).with_passkeys(Passkeys::new(&config.passkey_domain())));
+    let push_client = PushClient::new(&config.notify.push_services, &config.public_url());
+    let push_client = push_client.map_err(|what| anyhow::anyhow!("notify.push_services: {what}"))?;
+    let messenger = Messenger {
+        connections: connections.clone(),
+        mail: Some(mail.clone()),
+        secrets: secrets.clone(),
+        push: Some(Push::new(push_client, badge_key.clone(), group.clone())),
+    };
+    let writer = Writer {
+        letters: interface.letters,
+        signing_key: signing_key.clone(),
+        organisation: config.organisation.clone(),
+        public_url: config.public_url(),
+    };
     let executor_options = ExecutorOptions {
         node: config.node,
         boot: mesh.boot(),
-        signing_key: signing_key.clone(),
+        writer: writer.clone(),
         issuer: config.mesh.clone(),
-        organisation: config.organisation.clone(),
-        public_url: config.public_url(),
         webhook: config.notify.webhook.clone().map(|url| Webhook { url, secret_file: config.notify.secret_file.clone() }),
-        mail: Some(mail.clone()),
-        write_visit_mail: interface.letters.visit,
-        write_work_mail: interface.letters.work,
         badge_key: Some(badge_key.clone()),
         takeover_wait: ExecutorOptions::TAKEOVER_WAIT_DEFAULT,
     };
     let mut tasks = Tasks::default();
-    let work_item_mail = crate::effects::work_item_mail::WorkItemMail {
-        mesh: Arc::downgrade(&mesh),
-        mail: mail.clone(),
-        secrets: SecretFolder::new(config.secrets.folder.clone()),
-        organisation: config.organisation.clone(),
-        public_url: config.public_url(),
-        write: interface.letters.work,
-    };
-    let deferred = DeferredMail { mesh: Arc::downgrade(&mesh), mail: mail.clone(), secrets: work_item_mail.secrets.clone() };
+    let announcer =
+        WorkAnnouncer { mesh: Arc::downgrade(&mesh), mesh_group: group.clone(), messenger: messenger.clone(), writer: writer.clone() };
+    let deferred = DeferredMail { mesh: Arc::downgrade(&mesh), mail: mail.clone(), secrets: secrets.clone() };
     tasks.spawn("deferred mails", mail.outbox.clone().run(config.data.clone(), deferred));
-    tasks.spawn("mails about work items", work_item_mail.clone().run());
+    tasks.spawn("messages about work items", announcer.clone().run());
     tasks.spawn("photos of visitors", crate::visits::Photos::new(&config.data).sweep(Arc::downgrade(&mesh), config.site.clone()));
     let members = Members::new(config.clone(), &mesh, group.clone(), history.reader(), mail);
     members.start(&mesh, isolation_timeout, &mut tasks);
@@ -295,6 +301,7 @@ async fn serve(
         metrics: hub.metrics.clone(),
         http: http.clone(),
         connections: connections.clone(),
+        messenger: messenger.clone(),
         secrets,
         workbooks,
         history: Some(history.reader()),
@@ -386,6 +393,9 @@ async fn serve(
         authenticator,
         badge_key,
         denials: ingress.client_audit.clone(),
+        messenger,
+        writer,
+        recent_tests: Default::default(),
         write_login_mail: interface.letters.login,
         write_problem: interface.letters.problem,
         problems,
@@ -394,7 +404,7 @@ async fn serve(
     });
     let routes = api::router(app.clone(), interface.pages);
     tasks.spawn("forwarded roll call links", api::access::muster_links::serve_forwarded(app.clone()));
-    tasks.spawn("problems", api::problems::watch_problems(app.clone(), work_item_mail));
+    tasks.spawn("problems", api::problems::watch_problems(app.clone(), announcer));
     if let Some(url) = config.notify.heartbeat.clone() {
         tasks.spawn("heartbeat", api::problems::send_heartbeats(app.clone(), HttpClient::new(local_calls(&config)), url));
     }

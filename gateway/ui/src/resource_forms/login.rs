@@ -12,7 +12,8 @@ pub enum Login {
     Token,
     Password,
     /// An app registration in Microsoft Entra.
-    Microsoft,
+    /// With its scope.
+    Microsoft(&'static str),
     /// The key file of a service account, with the scope to ask for.
     Google(&'static str),
     /// A client at any other server. `has_server`: the connector knows its address and the scopes.
@@ -32,7 +33,8 @@ pub type Refusal = (String, &'static str);
 impl Login {
     pub fn of(connector: &str, login: &ConnectorLogin) -> Option<Self> {
         Some(match (login.authentication.as_deref()?, connector) {
-            ("oauth2", "microsoft-calendar") => Self::Microsoft,
+            ("oauth2", "microsoft-calendar") => Self::Microsoft("https://graph.microsoft.com/.default"),
+            ("oauth2", "teams-direct") => Self::Microsoft("https://api.botframework.com/.default"),
             ("oauth2", "google-calendar") => Self::Google("https://www.googleapis.com/auth/calendar.readonly"),
             ("oauth2", "google-sheets") => Self::Google("https://www.googleapis.com/auth/spreadsheets"),
             ("oauth2", _) => Self::Oauth {
@@ -50,7 +52,7 @@ impl Login {
         match self {
             Self::Token => "token",
             Self::Password => "password",
-            Self::Microsoft => "microsoft",
+            Self::Microsoft(_) => "microsoft",
             Self::Google(_) => "google",
             Self::Oauth { .. } => "oauth",
             Self::Webhook => "webhook",
@@ -63,7 +65,7 @@ impl Login {
         match self {
             Self::Token | Self::ClientSecret => vec!["token"],
             Self::Password => vec!["username", "password"],
-            Self::Microsoft => vec!["tenant", "id", "secret", "certificate"],
+            Self::Microsoft(_) => vec!["tenant", "id", "secret", "certificate"],
             Self::Google(_) => vec!["key", "username"],
             Self::Oauth { has_server, grant, client } => {
                 let proof: &[&str] = match (grant, client) {
@@ -116,14 +118,14 @@ impl Login {
             Self::Webhook if typed.text("scheme") == "basic" => json!({ "username": needed("username")?, "password": needed("token")? }),
             Self::Token | Self::ClientSecret | Self::Webhook => json!({ "token": needed("token")? }),
             Self::Password => json!({ "username": needed("username")?, "password": needed("password")? }),
-            Self::Microsoft => {
+            Self::Microsoft(scope) => {
                 let tenant = needed("tenant")?;
                 if !tenant.chars().all(|letter| letter.is_ascii_alphanumeric() || "-.".contains(letter)) {
                     return Err(refuse("tenant", "form-why-tenant"));
                 }
                 json!({
                     "authority": format!("https://login.microsoftonline.com/{tenant}/oauth2/v2.0"), "endpoints": { "token": "/token" },
-                    "client": client()?, "scopes": ["https://graph.microsoft.com/.default"],
+                    "client": client()?, "scopes": [scope],
                 })
             }
             Self::Google(scope) => {
@@ -176,13 +178,14 @@ mod tests {
         let token_url =
             |login, typed: &[(&str, &str)]| serde_json::from_value::<OAuth2>(content(login, typed).unwrap().unwrap()).unwrap().token_url();
         let client = |first| [first, ("secret-id", "a"), ("secret-secret", "b")];
-        let microsoft = token_url(Login::Microsoft, &client(("secret-tenant", "acme.com")));
+        let microsoft = token_url(Login::Microsoft("s"), &client(("secret-tenant", "acme.com")));
         assert_eq!(microsoft, "https://login.microsoftonline.com/acme.com/oauth2/v2.0/token");
         let oauth = |has_server, grant| Login::Oauth { has_server, grant, client: ClientAuthentication::default() };
         let refresh = content(oauth(true, Grant::RefreshToken), &client(("secret-refresh_token", "r")));
         assert_eq!(refresh, Ok(Some(json!({ "client": { "id": "a", "secret": "b" }, "refresh_token": "r" }))));
         let [key, certificate] = ["PRIVATE KEY", "CERTIFICATE"].map(|label| format!("-----BEGIN {label}-----\nAA\n-----END {label}-----"));
-        let entra = |pasted: &str| content(Login::Microsoft, &[("secret-tenant", "t"), ("secret-id", "a"), ("secret-certificate", pasted)]);
+        let entra =
+            |pasted: &str| content(Login::Microsoft("s"), &[("secret-tenant", "t"), ("secret-id", "a"), ("secret-certificate", pasted)]);
         assert_eq!(entra(&format!("{certificate}\n{key}")).unwrap().unwrap()["client"]["key"], key);
         assert_eq!(entra(&certificate), Err(("secret-certificate".into(), "form-why-pem")));
         assert_eq!(
@@ -191,7 +194,7 @@ mod tests {
         );
         let file = [("secret-key", r#"{"client_email": "a", "private_key": "b"}"#)];
         assert_eq!(token_url(Login::Google("scope"), &file), "https://oauth2.googleapis.com/token");
-        assert_eq!(content(Login::Microsoft, &client(("secret-tenant", "a/b"))), Err(("secret-tenant".into(), "form-why-tenant")));
+        assert_eq!(content(Login::Microsoft("s"), &client(("secret-tenant", "a/b"))), Err(("secret-tenant".into(), "form-why-tenant")));
         assert_eq!(content(Login::Password, &[("secret-username", "a")]), Err(("secret-password".into(), "form-why-required")));
         assert_eq!(content(Login::Password, &[]), Ok(None));
     }

@@ -2,9 +2,11 @@
 
 use crate::state::identity::{ApiToken, MachineLogin, Passkey, TokenChange};
 use crate::state::provenance::ProvidedGroup;
+use crate::state::reach::{Channel, PushDevice};
 use serde::{Deserialize, Serialize};
 use spalla_shared::id::{Actor, NodeId, PersonId, RoleName};
 use spalla_shared::time::Timestamp;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -108,4 +110,16 @@ pub enum IdentityCommand {
         change: TokenChange,
         by: Actor,
     },
+    ChangeReach {
+        person: PersonId,
+        change: ReachChange,
+    },
+}
+
+/// Changes how a person gets messages. Without a `language`, theirs stays.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum ReachChange {
+    Choose { channels: BTreeSet<Channel>, language: Option<Arc<str>> },
+    AddDevice { device: PushDevice, language: Option<Arc<str>> },
+    RemoveDevices { ids: Vec<Arc<str>>, by: Actor },
 }

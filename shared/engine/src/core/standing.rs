@@ -52,6 +52,7 @@ pub(crate) fn record_holders(state: &mut State, code: &LoginCode, sets_password:
     if sets_password && !account.known_to.is_subset(&holders) {
         account.known_to.clear();
         account.passkeys.clear();
+        account.remove_push_devices();
     }
     account.known_to.extend(holders);
 }

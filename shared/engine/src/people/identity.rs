@@ -4,11 +4,12 @@ mod machine_login;
 mod passkey;
 mod provided_groups;
 mod provider_login;
+mod reach;
 pub(crate) mod token_expiry;
 pub mod tokens;
 
 use crate::Rejection;
-use crate::command::{Accepted, IdentityCommand, Reply};
+use crate::command::{Accepted, IdentityCommand, ReachChange, Reply};
 use crate::core::context::ApplyContext;
 use crate::state::identity::{LoginCode, MachineLoginAnswer, SigningKey};
 use spalla_shared::audit::AuditAction;
@@ -23,6 +24,7 @@ pub use crate::core::standing::{has_standing, humans_behind, is_backed, may_log_
 pub use machine_login::{MACHINE_LOGIN_MAX_MS, MACHINE_LOGINS_MAX};
 pub use passkey::{PASSKEYS_PER_PERSON_MAX, find_passkey};
 pub use provider_login::linked_account;
+pub use reach::PUSH_DEVICES_MAX;
 
 /// Keys per gateway: the current one and earlier ones, which still verify credentials. The oldest is dropped.
 pub const KEYS_PER_NODE_MAX: usize = 4;
@@ -59,6 +61,7 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &IdentityCommand) -> R
         IdentityCommand::EndSessions { person, by } => {
             let Some(account) = context.state.identity.accounts.get_mut(person) else { return Ok(Accepted::Duplicate) };
             account.epoch += 1;
+            account.remove_push_devices();
             context.audit(by.clone(), AuditAction::SessionsEnded, format!("user:{person}"), Value::empty_object());
             Ok(Accepted::Applied)
         }
@@ -71,6 +74,7 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &IdentityCommand) -> R
         IdentityCommand::UseMachineLogin { code } => machine_login::take(context, code),
         IdentityCommand::AddPasskey { person, passkey } => passkey::add(context, person, passkey),
         IdentityCommand::RemovePasskey { person, id } => passkey::remove(context, person, id),
+        IdentityCommand::ChangeReach { person, change } => reach::change(context, person, change),
         IdentityCommand::NameGroup { role, group, by } => provided_groups::name(context, role, group.as_ref(), by),
         IdentityCommand::LogInWithProvider { subject, person, name, roles } => {
             provider_login::handle(context, subject, person, name, roles)
@@ -98,7 +102,9 @@ fn require_standing(context: &ApplyContext, command: &IdentityCommand) -> Result
         IdentityCommand::UseLoginCode { code, .. } => {
             state.identity.login_codes.get(code).is_none_or(|code| crate::core::standing::is_active(state, &code.person) && has_standing(state, &code.by))
         }
-        IdentityCommand::AnswerMachineLogin { person, allow: true, .. } | IdentityCommand::AddPasskey { person, .. } => {
+        IdentityCommand::AnswerMachineLogin { person, allow: true, .. }
+        | IdentityCommand::AddPasskey { person, .. }
+        | IdentityCommand::ChangeReach { person, change: ReachChange::Choose { .. } | ReachChange::AddDevice { .. } } => {
             may_log_in(state, person)
         }
         IdentityCommand::AddFirstOperator { person, .. } => state.people.get(person).is_none_or(Person::is_active),
@@ -117,6 +123,7 @@ fn require_standing(context: &ApplyContext, command: &IdentityCommand) -> Result
         | IdentityCommand::RemoveApiToken { .. }
         | IdentityCommand::AddMachineLogin { .. }
         | IdentityCommand::AnswerMachineLogin { allow: false, .. }
+        | IdentityCommand::ChangeReach { change: ReachChange::RemoveDevices { .. }, .. }
         | IdentityCommand::RemovePasskey { .. } => true,
     };
     let refusal = || Rejection::new("forbidden", "the person or token behind this request no longer has access; ask an operator");
@@ -137,6 +144,7 @@ pub(crate) fn end_logins(context: &mut ApplyContext, person: &PersonId, by: &Act
         account.epoch += 1;
         account.password_hash = None;
         account.passkeys.clear();
+        account.reach = None;
         account.is_blocked = true;
     }
 }

@@ -179,6 +179,10 @@ impl State {
         self.identity.accounts.get(person)
     }
 
+    pub fn has_push_devices(&self) -> bool {
+        self.identity.accounts.values().any(|account| !account.push_devices().is_empty())
+    }
+
     pub fn has_password(&self, person: &str) -> bool {
         self.account_of(person).is_some_and(|account| account.password_hash.is_some())
     }

@@ -1,5 +1,6 @@
 //! Logins of people, API tokens, and the public keys of the gateways. Contains no secrets: passwords and tokens are stored as hashes.
 
+use super::reach::{PushDevice, Reach};
 use serde::{Deserialize, Serialize};
 use spalla_shared::id::{Actor, NodeId, PersonId, RoleName, WorkItemId};
 use spalla_shared::time::Timestamp;
@@ -147,6 +148,21 @@ pub struct Account {
     /// Who has held its login code under four-eyes control, and so could have chosen its password.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub known_to: BTreeSet<PersonId>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reach: Option<Arc<Reach>>,
+}
+
+impl Account {
+    pub fn push_devices(&self) -> &[PushDevice] {
+        self.reach.as_ref().map_or(&[], |reach| &reach.devices)
+    }
+
+    /// Messages contain links that answer as the person, so their devices end whenever somebody else may hold one.
+    pub(crate) fn remove_push_devices(&mut self) {
+        if let Some(reach) = &mut self.reach {
+            Arc::make_mut(reach).devices.clear();
+        }
+    }
 }
 
 /// A key pair on a device of a person. The private key never leaves the device.

@@ -52,6 +52,7 @@ pub mod pool;
 pub mod precedence;
 pub mod presence;
 pub mod provenance;
+pub mod reach;
 pub mod record_keys;
 pub mod register;
 pub mod relay;

@@ -95,6 +95,29 @@ fn incident(harness: &Harness, id: &InstanceId) -> String {
 }
 
 #[test]
+fn an_alarm_is_passed_on_only_while_no_one_has_taken_or_snoozed_it() {
+    use crate::command::AlarmAction;
+    let mut harness = Harness::flow("do: [ done: { set: {} } ]");
+    declare(&mut harness, PEOPLE);
+    declare(
+        &mut harness,
+        "
+document: { dsl: '1.0.3', namespace: test, name: alarm, version: '1.0.0', metadata: { spalla/effects: [ alarm ] } }
+schedule: { every: PT24H }
+do: [ ask: { call: human.approval, with: { to: 'role:stores', question: Forced, due: PT3M, escalate: [ 'role:lead', 'role:operator' ] } } ]
+",
+    );
+    harness.advance(24 * 60 * MINUTE);
+    act(&mut harness, "anna", WorkItemAction::Alarm(AlarmAction::Take)).unwrap();
+    assert!(after(&mut harness, 3).is_empty() && after(&mut harness, 3).is_empty());
+    act(&mut harness, "anna", WorkItemAction::Alarm(AlarmAction::Snooze { minutes: 4 })).unwrap();
+    assert!(after(&mut harness, 3).is_empty());
+    assert_eq!(after(&mut harness, 3), ["Overdue role:stores", "Overdue role:lead"]);
+    act(&mut harness, "lena", WorkItemAction::Alarm(AlarmAction::Take)).unwrap();
+    assert!(after(&mut harness, 3).is_empty() && item(&harness).claimed_by == Some(Actor::user("lena")));
+}
+
+#[test]
 fn escalation_is_message_call_and_next_person_and_keeps_the_item_open() {
     let with = r#"{"to":"duty:stores","title":"Look","due":"PT10M","escalate":["role:lead","role:empty"],"callAfter":"PT3M"}"#;
     let (mut harness, id) = start("task", with);

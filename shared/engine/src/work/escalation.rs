@@ -1,4 +1,5 @@
-//! What happens to a work item that no one answers. It stays open, and more people hear of it.
+//! What happens to a work item that no one answers. It stays open, and more people hear of it. An alarm waits while somebody
+//! handles it.
 //!
 //! ```text
 //! message -> callAfter: voice call -> due: reminder, and the first of `escalate` is added -> escalateAfter: the next one is added -> ...
@@ -13,6 +14,9 @@ use spalla_shared::audit::{AuditAction, WorkItemData};
 use spalla_shared::id::{Actor, WorkItemId};
 use spalla_shared::time::Timestamp;
 
+/// The shortest time between two looks at an alarm that somebody handles.
+const POSTPONEMENT_MIN_MS: u64 = 60_000;
+
 /// Handles the timer of a work item.
 pub(crate) fn handle_due(context: &mut ApplyContext, id: &WorkItemId) {
     let Some(mut item) = context.state.work_items.get(id).cloned() else { return };
@@ -22,14 +26,35 @@ pub(crate) fn handle_due(context: &mut ApplyContext, id: &WorkItemId) {
     if timing.end_of_rounds() == Some(step_at) {
         return rounds::end(context, id);
     }
-    if !timing.is_overdue && timing.due == Some(step_at) {
+    let becomes_overdue = !timing.is_overdue && timing.due == Some(step_at);
+    let adds_next = timing.escalate_at == Some(step_at);
+    if (becomes_overdue || adds_next) && is_handled_alarm(context, &item) {
+        postpone(context, &mut item);
+    } else if becomes_overdue {
         become_overdue(context, &mut item, step_at);
-    } else if timing.escalate_at == Some(step_at) {
+    } else if adds_next {
         add_next(context, &mut item);
     } else {
         call(context, &mut item);
     }
     work_items::store(context.state, item);
+}
+
+/// Whether it is an alarm that somebody has taken or snoozed.
+fn is_handled_alarm(context: &ApplyContext, item: &WorkItem) -> bool {
+    let is_snoozed = item.handling.snoozed_until.is_some_and(|until| context.time_of_day() < until);
+    context.state.is_alarm(item) && (item.claimed_by.is_some() || is_snoozed)
+}
+
+/// The next step is not dropped, because an alarm can be passed on, and a snooze ends.
+fn postpone(context: &ApplyContext, item: &mut WorkItem) {
+    let Some(timing) = &mut item.timing else { return };
+    let later = Some(context.time_of_day().plus(timing.escalate_after_ms.max(POSTPONEMENT_MIN_MS)));
+    if timing.is_overdue {
+        timing.escalate_at = later;
+    } else {
+        timing.due = later;
+    }
 }
 
 fn become_overdue(context: &mut ApplyContext, item: &mut WorkItem, due: Timestamp) {

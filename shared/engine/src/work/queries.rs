@@ -38,6 +38,11 @@ impl State {
         Some(&self.instances.get(item.owner.instance()?)?.flow)
     }
 
+    /// Whether a flow with the effect `alarm` waits for it.
+    pub fn is_alarm(&self, item: &WorkItem) -> bool {
+        self.flow_of_work_item(item).is_some_and(|flow| self.effects_of_flow(flow).alarm)
+    }
+
     /// Whether this group remembers an answer with this idempotency key, also after its work item was closed.
     pub fn has_answer_with_key(&self, key: &str) -> bool {
         self.dedupe_entries.contains_key(&dedupe::work_item_key(key))

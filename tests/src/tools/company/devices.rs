@@ -78,7 +78,7 @@ pub struct Devices {
     /// The readers, by the number of their door.
     pub readers: Vec<Simulated>,
     pub received: mpsc::UnboundedReceiver<Received>,
-    _doors: Vec<Simulated>,
+    pub doors: Vec<Simulated>,
 }
 
 impl Devices {
@@ -93,9 +93,9 @@ impl Devices {
             let record = move |command| drop(received_tx.send(Received { door, command, at: Instant::now() }));
             (Simulated::run(device, answer_delay, record), Simulated::run(connect(&reader_login).await, Duration::ZERO, drop))
         };
-        let (_doors, readers) = futures::stream::iter(0..company.sites.len()).map(connect_both).buffered(CONCURRENT_LOGINS).unzip().await;
+        let (doors, readers) = futures::stream::iter(0..company.sites.len()).map(connect_both).buffered(CONCURRENT_LOGINS).unzip().await;
         wait_online(mesh, company).await;
-        Self { readers, received, _doors }
+        Self { readers, received, doors }
     }
 }
 

@@ -115,11 +115,7 @@ async fn set_pin(app: App, principal: Principal, SetPin { person, body }: SetPin
         ));
     }
     require_person(&app.group.state().read(), &person)?;
-    let hasher = app.badge_key.get_or_create().await.map_err(|error| match error {
-        KeyError::Rejected(rejection) => ApiError::from(rejection),
-        KeyError::Propose(error) => ApiError::from(error),
-        unreadable @ KeyError::Unreadable => ApiError::new(ErrorCode::Conflict, unreadable.to_string()),
-    })?;
+    let hasher = app.badge_key.get_or_create().await?;
     let pin = body.pin.clone().unwrap_or_else(|| hasher.derive(Secret::Pin, &new_seed()));
     let (pin_hash, state) = (Some(hasher.hash(Secret::Pin, &pin)), Some(BadgeState::Active));
     let new = Badge { holder: person.into(), pin_hash, alone: body.alone, state, ..Badge::default() };
@@ -156,6 +152,16 @@ async fn change(
         error
     })?;
     Ok(Data { data: BadgeChange { id: id.into(), pending: deployed.pending, pin: None, index: deployed.index } })
+}
+
+impl From<KeyError> for ApiError {
+    fn from(error: KeyError) -> Self {
+        match error {
+            KeyError::Rejected(rejection) => rejection.into(),
+            KeyError::Propose(error) => error.into(),
+            unreadable @ KeyError::Unreadable => Self::new(ErrorCode::Conflict, unreadable.to_string()),
+        }
+    }
 }
 
 fn require_person(state: &State, person: &str) -> Result<(), ApiError> {

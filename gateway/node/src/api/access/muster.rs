@@ -3,6 +3,7 @@
 use super::emergencies::in_force;
 use crate::api::{App, Routes, pagination, propose_and_apply};
 use crate::auth::Principal;
+use crate::effects::messenger::Route;
 use crate::gravest_emergency;
 use crate::ingress::log_offset::offset_between;
 use spalla_api::access::muster::{
@@ -19,6 +20,7 @@ use spalla_engine::emergencies::muster;
 use spalla_engine::emergencies::queries::{Missed, RollCallList};
 use spalla_engine::emergencies::roll_call::Entry;
 use spalla_engine::state::muster::{MarkState, NotSeen};
+use spalla_engine::state::reach::Channel;
 use spalla_engine::{Accepted, Command};
 use spalla_shared::freshness::Freshness;
 use spalla_shared::id::{Actor, DeviceId, GroupId, PersonId, SiteId};
@@ -86,7 +88,7 @@ pub(super) fn whole_list(app: &App, site: &SiteId) -> Result<Read<MusterList>, A
     let site = site.clone();
     let group = app.local_group(&GroupId::of_site(&site))?;
     let is_updated = crate::legacy::roll_calls_have_reports(&group.state().read());
-    let can_send_links = app.members.mail.in_force().is_some() && is_updated;
+    let can_send_links = has_channel(app) && is_updated;
     let isolated = app.group.state_freshness().stale;
     let roll_call = read_roll_call(app, &group, &site);
     let (mut people, totals) = list(&app.group.state().read(), roll_call.entries);
@@ -123,6 +125,13 @@ pub(super) fn whole_list(app: &App, site: &SiteId) -> Result<Read<MusterList>, A
         is_drill: is_updated.then_some(roll_call.is_drill),
     };
     Ok(Read { data, freshness: app.site_freshness(&group) })
+}
+
+/// Whether a message can reach anybody.
+pub(super) fn has_channel(app: &App) -> bool {
+    let ways = app.messenger.ways(&app.group, Route::ALL);
+    [Channel::Mail, Channel::Text, Channel::Chat].into_iter().any(|channel| ways.offers(channel))
+        || app.group.state().read().has_push_devices()
 }
 
 /// `group`: that of the site.

@@ -1,36 +1,35 @@
 //! A warden's message to the people on a roll call, and the links in it.
 //!
 //! ```text
-//! POST /muster/SITE/links -> one e-mail for each person who is not safe yet, with /safe/TOKEN
+//! POST /muster/SITE/links -> one message for each person who is not safe yet, with /safe/TOKEN
 //! GET  /safe/TOKEN        -> changes nothing, because mail scanners open every link
 //! POST /safe/TOKEN        -> a mark, by the person themselves
 //! ```
 
-use super::muster::{commit, own_row, whole_list};
+use super::muster::{commit, has_channel, own_row, whole_list};
 use crate::api::group_selection::ask_elsewhere;
-use crate::api::systems::mail;
 use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::auth::safe_link::{SafeLink, address_hash};
+use crate::effects::messenger::{Content, Note, Post, Recipient, Route};
+use crate::effects::roll_call_links::RollCallLinks;
+use crate::effects::work_notice::language_at;
 use crate::ingress::log_offset::offset_between;
 use async_trait::async_trait;
 use bytes::Bytes;
-use futures::StreamExt;
 use lettre::Address;
 use serde::{Deserialize, Serialize};
 use spalla_api::access::muster::{MusterPerson, NotReachedPerson};
 use spalla_api::access::muster_links::{AnswerSafeLink, SafeLinkView, SafeLinksSent, SafeMessage, SendSafeLinks, ShowSafeLink};
 use spalla_api::{ApiError, Data, ErrorCode};
 use spalla_broker::rpc::{self, Request, RpcError, Service};
-use spalla_engine::State;
 use spalla_engine::command::{MusterCommand, NewMark};
 use spalla_engine::emergencies::muster::IDLE_MAX_MS;
 use spalla_engine::emergencies::people_inside::Known;
 use spalla_engine::state::muster::{MarkState, NotReached};
-use spalla_shared::id::{Actor, GroupId, NodeId, SiteId};
-use spalla_shared::outside_text::unmark;
+use spalla_shared::id::{Actor, GroupId, NodeId, PersonId, SiteId};
 use spalla_shared::time::Timestamp;
-use spalla_systems::mail::{Letter, Mailer, address_of, is_refusal};
+use spalla_systems::mail::Letter;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -40,8 +39,6 @@ const SUBJECT_LEN_MAX: usize = 200;
 const TEXT_LEN_MAX: usize = 2_000;
 /// The warden waits for the outcome.
 const SEND_TIME_MAX: Duration = Duration::from_secs(25);
-/// Connections to the mail server at the same time.
-const CONNECTIONS_MAX: usize = 8;
 /// So that two wardens with the same idea send one message.
 const PAUSE_MS: u64 = 60_000;
 /// So long after a message, a corrected address gets it too. Later, its instructions would mislead.
@@ -62,7 +59,11 @@ async fn send(app: App, principal: Principal, SendSafeLinks { site, body }: Send
         }
     }
     let site = SiteId::new(site);
-    let (list, mailer) = (whole_list(&app, &site)?.data, mail::mailer(&app)?);
+    let list = whole_list(&app, &site)?.data;
+    if !has_channel(&app) {
+        let message = "nothing was sent: this gateway has no mail server and no other channel; set one under Settings";
+        return Err(ApiError::new(ErrorCode::NoMailServer, message));
+    }
     let now = app.local_group(&GroupId::of_site(&site))?.now();
     if !list.can_send_links {
         return Err(ApiError::new(ErrorCode::Conflict, "nothing was sent: update all gateways of the building first"));
@@ -72,18 +73,13 @@ async fn send(app: App, principal: Principal, SendSafeLinks { site, body }: Send
     }
     let people: Vec<MusterPerson> =
         list.people.into_iter().filter(|person| person.mark.as_ref().is_none_or(|mark| mark.state != "safe")).collect();
-    let until = Instant::now() + SEND_TIME_MAX;
-    let mut sends = Vec::new();
-    let mut recipients = BTreeMap::new();
-    for (person, address) in people.iter().zip(addresses(&app, &site, people.iter().map(|person| person.id.as_str()))?) {
-        recipients.insert(person.id.clone(), address.clone().ok());
-        let sent_to = address.as_ref().ok().map(address_hash);
-        let link = SafeLink { site: site.clone(), person: person.id.as_str().into(), sent_at: now, sent_to };
-        sends.push(send_one(&app, &mailer, &body, &person.name, link, address, until));
-    }
-    let outcomes: Vec<Result<(), NotReached>> = futures::stream::iter(sends).buffered(CONNECTIONS_MAX).collect().await;
-    let missed = people.iter().zip(outcomes).filter_map(|(person, outcome)| {
-        Some(NotReachedPerson { id: person.id.clone(), name: person.name.clone(), reason: outcome.err()?.as_str().into() })
+    let recipients = find_recipients(&app, &site, people.iter().map(|person| person.id.as_str()))?;
+    let names = people.iter().map(|person| (PersonId::from(person.id.as_str()), person.name.clone())).collect();
+    let addresses = recipients.iter().map(|recipient| (recipient.person.to_string(), recipient.address.clone().ok())).collect();
+    let mailing = Mailing { site: site.clone(), message: body, sent_at: now, names, addresses };
+    let outcomes = mailing.deliver(&app, Route::ALL, &recipients).await;
+    let missed = people.iter().zip(outcomes).filter_map(|(person, reason)| {
+        Some(NotReachedPerson { id: person.id.clone(), name: person.name.clone(), reason: reason?.as_str().into() })
     });
     let not_reached: Vec<NotReachedPerson> = missed.collect();
     let (reached, count) = (people.len() - not_reached.len(), |count: usize| u32::try_from(count).unwrap_or(u32::MAX));
@@ -92,7 +88,7 @@ async fn send(app: App, principal: Principal, SendSafeLinks { site, body }: Send
     if let Err(error) = commit(&app, site.as_str(), record).await {
         tracing::warn!(%site, reason = error.message, "cannot record the message of a fire warden");
     }
-    tokio::spawn(Mailing { site, message: body, sent_at: now, recipients }.follow_corrections(app));
+    tokio::spawn(mailing.follow_corrections(app));
     Ok(Data { data: SafeLinksSent { reached, not_reached } })
 }
 
@@ -101,11 +97,45 @@ struct Mailing {
     site: SiteId,
     message: SafeMessage,
     sent_at: Timestamp,
+    names: BTreeMap<PersonId, String>,
     /// By person: the address that was used last.
-    recipients: BTreeMap<String, Option<Address>>,
+    addresses: BTreeMap<String, Option<Address>>,
+}
+
+/// The message with the link of each recipient.
+struct Words<'a> {
+    mailing: &'a Mailing,
+    links: RollCallLinks<'a>,
+    language: String,
+}
+
+impl Content for Words<'_> {
+    fn note(&self, recipient: &Recipient) -> Note {
+        let SafeMessage { subject, text } = &self.mailing.message;
+        let note = Note { text: text.trim().into(), is_urgent: true, ..Note::titled(subject) };
+        self.links.add_to(note, recipient, recipient.language(&self.language))
+    }
+
+    fn post(&self, recipient: &Recipient) -> Post {
+        let SafeMessage { subject, text } = &self.mailing.message;
+        // Several people can have one address, and each link answers for one of them.
+        let name = self.mailing.names.get(&recipient.person).map_or("", String::as_str);
+        let text = format!("{}\n\n{name}:\n{}\n", text.trim(), self.links.link(recipient).unwrap_or_default());
+        Post::Once(Letter { subject: subject.clone(), text, ..Letter::default() })
+    }
 }
 
 impl Mailing {
+    /// For each recipient, why the message has not reached them.
+    async fn deliver(&self, app: &App, route: Route<'_>, recipients: &[Recipient]) -> Vec<Option<NotReached>> {
+        let language = language_at(&app.group.state().read(), Some(&self.site));
+        let words = Words { mailing: self, links: RollCallLinks::new(&app.writer, &self.site, self.sent_at), language };
+        let key = format!("{:032x}.{}", rand::random::<u128>(), app.config.node);
+        let ways = app.messenger.ways(&app.group, route);
+        let deliveries = Box::pin(ways.deliver(&key, recipients, &words, Instant::now() + SEND_TIME_MAX)).await;
+        deliveries.iter().zip(recipients).map(|(delivery, recipient)| delivery.not_reached(recipient)).collect()
+    }
+
     /// Addresses change at the desk, on the pages of people, and in feeds, at any gateway. Ends when the message is out of date.
     async fn follow_corrections(mut self, app: App) {
         let (end, occasion) = (Instant::now() + FOLLOW_TIME_MAX, self.occasion(&app));
@@ -127,63 +157,31 @@ impl Mailing {
         Some((state.roll_call_links_sent_at()?, state.is_drill()))
     }
 
+    /// The earlier link has ended with its address, so the new one takes all channels again.
     async fn send_to_corrected(&mut self, app: &App) -> Result<(), ApiError> {
-        let current = addresses(app, &self.site, self.recipients.keys().map(String::as_str))?;
-        for ((person, used), address) in self.recipients.iter_mut().zip(current) {
-            let Some(address) = address.ok().filter(|address| used.as_ref() != Some(address)) else { continue };
-            let (mailer, sent_to) = (mail::mailer(app)?, Some(address_hash(&address)));
-            let link = SafeLink { site: self.site.clone(), person: person.as_str().into(), sent_at: self.sent_at, sent_to };
-            let Some(row) = own_row(app, &self.site, &link.person)? else { continue };
-            if send_one(app, &mailer, &self.message, &row.name, link, Ok(address.clone()), Instant::now() + SEND_TIME_MAX).await
-                == Err(NotReached::Unavailable)
-            {
+        for recipient in find_recipients(app, &self.site, self.addresses.keys().map(String::as_str))? {
+            let (person, address) = (recipient.person.to_string(), recipient.address.clone().ok());
+            if address.is_none() || self.addresses.get(&person) == Some(&address) {
+                continue;
+            }
+            let Some(row) = own_row(app, &self.site, &recipient.person)? else { continue };
+            self.names.insert(recipient.person.clone(), row.name);
+            if self.deliver(app, Route::ALL, &[recipient]).await == [Some(NotReached::Unavailable)] {
                 break;
             }
-            *used = Some(address);
+            self.addresses.insert(person, address);
         }
         Ok(())
     }
 }
 
-fn addresses<'p>(app: &App, site: &SiteId, people: impl Iterator<Item = &'p str>) -> Result<Vec<Result<Address, NotReached>>, ApiError> {
+fn find_recipients<'p>(app: &App, site: &SiteId, people: impl Iterator<Item = &'p str>) -> Result<Vec<Recipient>, ApiError> {
     let group = app.local_group(&GroupId::of_site(site))?;
     let local = Known::of(&group.state().read(), site);
     let offset = offset_between(&group, &app.group);
     let mesh = app.group.state().read();
     let known = Known::of(&mesh, site).merge(local, offset);
-    let address = |person: &str| {
-        if mesh.is_deactivated(person) {
-            return Err(NotReached::Inactive);
-        }
-        current_address(&mesh, &known, person).ok_or(NotReached::NoAddress)
-    };
-    Ok(people.map(address).collect())
-}
-
-fn current_address(mesh: &State, known: &Known, person: &str) -> Option<Address> {
-    let of_guest = known.visits.get(person).and_then(|visit| visit.visitor.email.as_deref());
-    let of_guest: Option<Address> = of_guest.and_then(|text| unmark(text).as_deref().unwrap_or(text).parse().ok());
-    of_guest.or_else(|| address_of(mesh, person))
-}
-
-async fn send_one(
-    app: &App,
-    mailer: &Mailer,
-    message: &SafeMessage,
-    name: &str,
-    link: SafeLink,
-    to: Result<Address, NotReached>,
-    until: Instant,
-) -> Result<(), NotReached> {
-    let to = to?;
-    let token = app.authenticator.safe_token(&link).filter(|_| Instant::now() < until).ok_or(NotReached::Unavailable)?;
-    // Several people can have one address, and each link answers for one of them.
-    let text = format!("{}\n\n{name}:\n{}/safe/{token}\n", message.text.trim(), app.config.public_url());
-    // A line break would start another header.
-    let letter = Letter { subject: message.subject.replace(['\r', '\n'], " "), text, ..Letter::default() };
-    let id = format!("{:032x}.{}", rand::random::<u128>(), app.config.node);
-    let sent = mailer.send_once(&id, to, &letter, until).await;
-    sent.map(drop).map_err(|problem| if is_refusal(&problem) { NotReached::Refused } else { NotReached::Unavailable })
+    Ok(people.map(|person| Recipient::of(&mesh, person, known.visits.get(person).map(AsRef::as_ref))).collect())
 }
 
 async fn show(app: App, ShowSafeLink { token }: ShowSafeLink) -> Result<Data<SafeLinkView>, ApiError> {
@@ -284,7 +282,8 @@ fn verify(app: &App, token: &str) -> Result<SafeLink, ApiError> {
     let local = Known::of_person(&group.state().read(), &link.site, &link.person);
     let offset = offset_between(&group, &app.group);
     let mesh = app.group.state().read();
-    let address = current_address(&mesh, &Known::of_person(&mesh, &link.site, &link.person).merge(local, offset), &link.person);
+    let known = Known::of_person(&mesh, &link.site, &link.person).merge(local, offset);
+    let address = Recipient::of(&mesh, &link.person, known.visits.get(&link.person).map(AsRef::as_ref)).address.ok();
     let is_readdressed = link.sent_to.is_some() && link.sent_to != address.as_ref().map(address_hash);
     if is_over || is_readdressed { Err(invalid()) } else { Ok(link) }
 }

@@ -5,6 +5,7 @@ pub mod import;
 pub mod list;
 pub mod login_links;
 pub mod machine_logins;
+pub mod messages;
 pub mod passkeys;
 pub mod passwords;
 pub mod personal_data;
@@ -21,6 +22,7 @@ pub fn routes() -> Routes {
         .merge(changes::routes())
         .merge(login_links::routes())
         .merge(machine_logins::routes())
+        .merge(messages::routes())
         .merge(passkeys::routes())
         .merge(personal_data::routes())
         .merge(sessions::routes())

@@ -84,6 +84,9 @@ async fn export(
         has_password: account.password_hash.is_some(),
         passkeys: account.passkeys.iter().map(|passkey| passkey.name.to_string()).collect(),
         identity_provider: account.provider.as_ref().map(|link| link.subject.to_string()),
+        push_devices: account.push_devices().iter().map(|device| device.name.to_string()).collect(),
+        channels: account.reach.as_ref().and_then(|reach| Some(reach.channels.as_ref()?.iter().map(|one| one.as_str().into()).collect())),
+        language: account.reach.as_ref().and_then(|reach| reach.language.as_deref()).map(Into::into),
     });
     let last_seen = state.last_passage_of(person.as_str()).map(|seen| PersonalLastPassage {
         inside: seen.inside,

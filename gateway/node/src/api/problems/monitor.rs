@@ -3,7 +3,7 @@
 use super::gather;
 use super::reporting::Reporter;
 use crate::api::App;
-use crate::effects::work_item_mail::WorkItemMail;
+use crate::effects::work_announcer::WorkAnnouncer;
 use spalla_shared::id::{GroupId, NodeId};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -40,7 +40,7 @@ impl Contacts {
 }
 
 /// Runs until dropped.
-pub async fn watch_problems(app: App, mail: WorkItemMail) {
+pub async fn watch_problems(app: App, mail: WorkAnnouncer) {
     let app = Arc::new(app);
     if let Some(mesh) = app.members.mesh.upgrade() {
         mesh.register(gather::PREFIX, Arc::new(gather::ProblemService(Arc::downgrade(&app))));
@@ -50,7 +50,7 @@ pub async fn watch_problems(app: App, mail: WorkItemMail) {
     tokio::join!(collect_problems(&app, &collected), report_problems(&app, &collected, mail));
 }
 
-async fn report_problems(app: &App, collected: &Notify, mail: WorkItemMail) {
+async fn report_problems(app: &App, collected: &Notify, mail: WorkAnnouncer) {
     let mut reporter = Reporter::new(mail);
     loop {
         collected.notified().await;

@@ -8,7 +8,7 @@
 
 use super::sources::connections;
 use crate::api::App;
-use crate::effects::work_item_mail::{News, WorkItemMail};
+use crate::effects::work_announcer::{News, WorkAnnouncer};
 use spalla_consensus::GroupRef;
 use spalla_engine::Command;
 use spalla_shared::health::{Problem, Severity};
@@ -20,7 +20,7 @@ use std::time::{Duration, Instant};
 const RAISED_PER_ROUND_MAX: usize = 10;
 
 pub struct Reporter {
-    mail: WorkItemMail,
+    mail: WorkAnnouncer,
     patience: Patience,
     /// The problems that were mailed without a work item, by key.
     mailed: BTreeMap<String, Problem>,
@@ -52,7 +52,7 @@ impl Patience {
 }
 
 impl Reporter {
-    pub fn new(mail: WorkItemMail) -> Self {
+    pub fn new(mail: WorkAnnouncer) -> Self {
         Self { mail, patience: Patience::default(), mailed: BTreeMap::new() }
     }
 

@@ -1,7 +1,7 @@
 //! Connections that reach people, for example with text messages.
 
 use crate::api::{App, Routes};
-use crate::effects::channels::Channels;
+use crate::effects::channels::{Channels, Note};
 use spalla_api::systems::channels::{SendTestMessage, TestMessageResult};
 use spalla_api::{ApiError, Data};
 use std::time::Duration;
@@ -16,7 +16,7 @@ pub fn routes() -> Routes {
 async fn test(app: App, SendTestMessage { name, body }: SendTestMessage) -> Result<Data<TestMessageResult>, ApiError> {
     let channels = Channels::of(&app.connections, &app.group.state().read()).named(&name);
     let (contact, key) = (channels.contact_with(&body.to), format!("test.{:032x}", rand::random::<u128>()));
-    let sent = channels.send(&key, &contact, "Test message from Spalla", Instant::now() + TIME_MAX).await;
+    let sent = channels.send(&key, &contact, &Note::titled("Test message from Spalla"), Instant::now() + TIME_MAX).await;
     let failure =
         sent.ok_or_else(|| ApiError::not_found(format!("there is no connection `{name}` that sends messages to people")))?.failure;
     let (reason, problem) = failure.map(|failure| (failure.reason.as_str().to_owned(), failure.detail)).unzip();

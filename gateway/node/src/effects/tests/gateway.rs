@@ -3,6 +3,7 @@
 use super::*;
 use crate::devices::hub::{DeviceHub, DeviceOptions};
 use crate::devices::mqtt::{LoginOptions, MqttDriver, Sessions};
+use crate::effects::messenger::{Messenger, Writer};
 use crate::ingress::Ingress;
 use spalla_broker::hooks::Principal;
 use spalla_drivers::memory::{MemoryDriver, Wire};
@@ -154,14 +155,14 @@ pub fn dispatcher(
     let options = ExecutorOptions {
         node: NODE,
         boot: hub.ingress.boot,
-        signing_key: signed_claims::signing_key(&"07".repeat(32)).unwrap().into(),
+        writer: Writer {
+            letters: NO_LETTERS,
+            signing_key: signed_claims::signing_key(&"07".repeat(32)).unwrap().into(),
+            organisation: "acme".into(),
+            public_url: "https://hq.example.com".into(),
+        },
         issuer: "acme/three".into(),
-        organisation: "acme".into(),
-        public_url: "https://hq.example.com".into(),
         webhook,
-        mail: None,
-        write_work_mail: |_| unreachable!("these tests have no due work items"),
-        write_visit_mail: |_| unreachable!("these tests have no visits"),
         badge_key: None,
         takeover_wait: Duration::from_millis(200),
     };
@@ -171,6 +172,7 @@ pub fn dispatcher(
         presented_passes: hub.ingress.presented_passes.clone(),
         metrics: hub.metrics.clone(),
         http: HttpClient::new(LocalCalls::Allowed),
+        messenger: Messenger { connections: connections.clone(), mail: None, secrets: secrets.clone(), push: None },
         connections,
         secrets,
         workbooks: None,
@@ -181,6 +183,19 @@ pub fn dispatcher(
     let context = ExecutorContext::new(options, deps, links, group.clone(), other_group, std::sync::Weak::new());
     Dispatcher::new(context, ConcurrencyLimits::default())
 }
+
+/// These tests have no visits, work items or plans.
+const NO_LETTERS: spalla_api::letters::Letters = spalla_api::letters::Letters {
+    visit: |_| unreachable!(),
+    badge: |_, _| unreachable!(),
+    login: |_, _, _, _| unreachable!(),
+    work: |_| unreachable!(),
+    problem: |_, _| unreachable!(),
+    emergency: |_| unreachable!(),
+    choices: |_, _| unreachable!(),
+    roll_call: |_| unreachable!(),
+    test: |_| unreachable!(),
+};
 
 pub fn door_principal() -> Principal {
     Principal { client_id: "door".into(), name: format!("device:{DOOR}").into() }

@@ -1,6 +1,6 @@
-//! The key with which gateways hash PINs and derive short codes. It is a secret of the mesh, created when the first one is needed, or as
-//! soon as a flow of a site can issue one. Reading it takes only this gateway's copy of the state, so keypads work while the building is
-//! cut off.
+//! The key with which gateways hash PINs, and derive short codes and the keys for push messages. It is a secret of the mesh, created when
+//! it is first needed, or as soon as a flow of a site can issue a code. Reading it takes only this gateway's copy of the state, so keypads
+//! work while the building is cut off.
 
 use super::{MeshSecrets, OpenError};
 use hmac::{Hmac, KeyInit, Mac};
@@ -45,11 +45,11 @@ pub enum Secret {
 
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
-    #[error("this gateway cannot read the key for PINs and short codes yet; start a gateway that has it, then try again")]
+    #[error("this gateway cannot read the key for PINs, short codes and push messages yet; start a gateway that has it, then try again")]
     Unreadable,
-    #[error("the key for PINs and short codes cannot be created: {0}")]
+    #[error("the key for PINs, short codes and push messages cannot be created: {0}")]
     Rejected(#[from] Rejection),
-    #[error("the key for PINs and short codes cannot be created: {0}")]
+    #[error("the key for PINs, short codes and push messages cannot be created: {0}")]
     Propose(#[from] ProposeError),
 }
 
@@ -133,6 +133,11 @@ impl Hasher {
         let random = self.mac("seed:", seed).iter().take(8).fold(0u64, |number, byte| (number << 8) | u64::from(*byte));
         let range = if kind == Secret::Pin { PINS } else { CODES };
         (range.start + random % (range.end - range.start)).to_string()
+    }
+
+    /// A key for another purpose. It reveals nothing about this one.
+    pub fn subkey(&self, purpose: &str) -> [u8; 32] {
+        Hmac::clone(&self.0).chain_update("subkey:").chain_update(purpose).finalize().into_bytes().into()
     }
 
     fn mac(&self, purpose: &str, text: &str) -> Vec<u8> {

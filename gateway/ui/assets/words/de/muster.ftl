@@ -55,7 +55,7 @@ cover-fire-no-panel = In diesem Gebäude meldet keine Brandmeldezentrale an Spal
 
 # A warden’s message, and the page behind its link
 muster-message-all = Nachricht an alle
-muster-links-help = Alle, die noch nicht als sicher eingetragen sind, erhalten eine E-Mail mit ihrem eigenen Link zum Antworten. Die Antworten erscheinen in der Liste.
+muster-links-help = Alle, die noch nicht als sicher eingetragen sind, erhalten eine Nachricht mit ihrem eigenen Link zum Antworten. Die Antworten erscheinen in der Liste.
 muster-links-subject = Betreff
 muster-links-text = Nachricht
 muster-links-default-subject = Sind Sie in Sicherheit? Zählung: { $site }
@@ -65,7 +65,7 @@ muster-links-send = Nachricht senden
 muster-links-sent = Um { $time } wurde { $reached } von { $people } Personen ein Link zum Antworten gesendet.
 muster-links-outcome = An { $reached } von { $people } gesendet. Sie bleiben offen, bis sie antworten oder Sie sie eintragen.
 muster-links-missed = Nicht erreicht: anrufen oder suchen
-muster-links-no-mail = Dieses Gateway kann keine E-Mails senden. Tippen Sie in der Liste auf einen Namen, um anzurufen.
+muster-links-no-mail = Dieses Gateway kann keine Nachrichten senden. Tippen Sie in der Liste auf einen Namen, um anzurufen.
 muster-links-all-safe = Alle auf der Liste sind als sicher eingetragen.
 safe-title = Sind Sie in Sicherheit?
 safe-help = Antworten Sie, sobald Sie an einem sicheren Ort sind. Wenn Sie in Sicherheit sind, wird nicht mehr nach Ihnen gesucht.

@@ -55,7 +55,7 @@ cover-fire-no-panel = This building has no fire alarm panel that reports to Spal
 
 # A warden’s message, and the page behind its link
 muster-message-all = Message everybody
-muster-links-help = Everybody who is not marked as safe gets an e-mail with their own link to answer. Answers appear on the roll call.
+muster-links-help = Everybody who is not marked as safe gets a message with their own link to answer. Answers appear on the roll call.
 muster-links-subject = Subject
 muster-links-text = Message
 muster-links-default-subject = Are you safe? Roll call at { $site }
@@ -65,7 +65,7 @@ muster-links-send = Send the message
 muster-links-sent = At { $time }, { $reached } of { $people } people were sent a link to answer.
 muster-links-outcome = Sent to { $reached } of { $people }. They stay on the list until they answer or you mark them.
 muster-links-missed = Not reached: call them or look for them
-muster-links-no-mail = This gateway cannot send e-mails. Call people by tapping their name on the roll call.
+muster-links-no-mail = This gateway cannot send messages. Call people by tapping their name on the roll call.
 muster-links-all-safe = Everybody on the roll call is marked as safe.
 safe-title = Are you safe?
 safe-help = Answer once you are in a safe place. The fire wardens stop looking for you if you are safe.

@@ -3,7 +3,7 @@
 use super::super::outcome_of;
 use super::bench::{Bench, System};
 use super::{FALSE_SUCCESSES, LIBRARY, example_call, is_directory, require, run_all, trouble};
-use crate::effects::channels::Channels;
+use crate::effects::channels::{Channels, Note};
 use crate::effects::test_support::STEP_TIMEOUT;
 use spalla_consensus::Group;
 use spalla_engine::state::effect::{ConnectionRequest, Repeat};
@@ -117,13 +117,13 @@ async fn a_connection_shows_a_problem_from_any_message_that_fails_until_one_is_a
             trials.push((format!("{} {}", compiled.connector.name, answer.status), async move {
                 let trial = Trial::start(bench, compiled, "send").await;
                 // A message that meets a rate limit is sent three times.
-                trial.system.disturb(if answer.status == 429 { 3 } else { 1 }, answer);
+                let is_preparation = trial.is_one_of(&trial.operation.prepare);
+                trial.system.disturb_if(if answer.status == 429 { 3 } else { 1 }, answer, move |request| !is_preparation(request));
                 let channels = Channels::of(&bench.gateway.connections, &bench.group.state().read()).named(&trial.system.name);
+                let contact = channels.contact_with(&trial.operation.operation.examples[0].with.get("to").unwrap().to_text());
                 let mut shown = Vec::new();
                 for key in ["first", "second"] {
-                    channels
-                        .send(key, &channels.contact_with("+15558675310"), "Hello", tokio::time::Instant::now() + STEP_TIMEOUT * 4)
-                        .await;
+                    channels.send(key, &contact, &Note::titled("Hello"), tokio::time::Instant::now() + STEP_TIMEOUT * 4).await;
                     shown.push(trial.shows_problem().await);
                 }
                 require(shown == [true, false], format!("{shown:?}"))

@@ -170,6 +170,8 @@ servicenow:
         body: { result: [ page(0; $count) * 700 | select($fits and . > $at and . <= $last) | { sys_id: padded, active: "true", sys_updated_on: sql } ] } }
 slack:
   check: { body: { ok: true } }
+slack-direct:
+  check: { body: { ok: true } }
 snipeit:
   check: { body: { id: 1 } }
   assets: '{ body: { total: $count, rows: [ page(.query.offset | number; 2) | { id: ., asset_tag: padded } ] } }'
@@ -183,6 +185,8 @@ successfactors:
         | { userId: tostring, email: mail, defaultFullName: "Vera", status: "t", lastModifiedDateTime: "/Date(\(changed * 1000)+0000)/" } ] } } }
 teams:
   check: { status: 400, body: { error: { code: TriggerRequestMethodNotValid } } }
+teams-direct:
+  check: { body: { members: [] } }
 traccar:
   check: { body: [] }
 tryton:
