@@ -11,7 +11,7 @@ use axum::routing::get;
 use serde_json::{Map, Value, json};
 use spalla_api::PageQuery;
 use spalla_api::content::Yaml;
-use spalla_api::devices::installation::{DeviceTypeParameter, ListDeviceTypes};
+use spalla_api::devices::installation::{DeviceType, DeviceTypeParameter, ListDeviceTypes};
 use spalla_api::devices::list::{DeviceQuery, DeviceRow, ListDevices};
 use spalla_api::resources::apply::{ApplyQuery, ApplyResources};
 use spalla_api::resources::declarations::ShowResource;
@@ -70,10 +70,11 @@ fn change(device: &mut Map<String, Value>, form: &Fields) {
     device.retain(|_, value| !value.is_null());
 }
 
-/// All parameters of a device with a driver. Empty for other devices.
+/// All parameters of a device with a driver or with choices. Empty for other devices.
 async fn wiring(client: &Client, device: &Map<String, Value>) -> Result<Vec<DeviceTypeParameter>, PageError> {
     let types = client.call_if_served(ListDeviceTypes { query: PageQuery::default() }).await?.map(|types| types.data).unwrap_or_default();
-    let own = types.into_iter().find(|kind| kind.protocol.is_some() && device.get("profile") == Some(&json!(kind.name)));
+    let is_wired = |kind: &DeviceType| kind.protocol.is_some() || kind.parameters.iter().any(|parameter| !parameter.choices.is_empty());
+    let own = types.into_iter().find(|kind| is_wired(kind) && device.get("profile") == Some(&json!(kind.name)));
     Ok(own.map(|kind| kind.parameters).unwrap_or_default())
 }
 

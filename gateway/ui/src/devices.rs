@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use spalla_api::PageQuery;
 use spalla_api::devices::commissioning::CheckDevice;
 use spalla_api::devices::declared::{AddDevice, ChangeDeviceLogin, NewDevice, ShowDevice};
-use spalla_api::devices::installation::ListDeviceTypes;
+use spalla_api::devices::installation::{DeviceType, ListDeviceTypes};
 use spalla_api::devices::list::{DeviceQuery, ListDevices};
 use spalla_api::devices::proposals::{AdmitDevice, AdmitRequest, ListDeviceProposals};
 use spalla_api::resources::apply::ListResources;
@@ -115,15 +115,15 @@ struct DeviceForm {
     others: BTreeMap<String, String>,
 }
 
-/// What the chosen type needs to know.
-async fn parameters(client: &Client, form: &DeviceForm) -> Result<Vec<device_parameters::Parameter>, PageError> {
+async fn chosen_type(client: &Client, form: &DeviceForm) -> Result<Option<DeviceType>, PageError> {
     let types = client.call_if_served(ListDeviceTypes { query: PageQuery::default() }).await?.map(|types| types.data).unwrap_or_default();
+    Ok(types.into_iter().find(|kind| kind.name == form.profile))
+}
+
+/// What the chosen type needs to know.
+fn parameters(kind: Option<&DeviceType>, form: &DeviceForm) -> Vec<device_parameters::Parameter> {
     let typed = |field: &str| form.others.get(field).and_then(|text| optional(text)).unwrap_or_default();
-    Ok(types
-        .iter()
-        .find(|kind| kind.name == form.profile)
-        .map(|kind| device_parameters::fields("profile", kind, typed))
-        .unwrap_or_default())
+    kind.map(|kind| device_parameters::fields("profile", kind, typed)).unwrap_or_default()
 }
 
 /// The titles of the profiles, by name.
@@ -146,14 +146,18 @@ async fn new_page(client: &Client, form: &DeviceForm, problem: Option<Value>) ->
     let mut profiles: Vec<(String, String)> = profile_titles(client).await?.into_iter().collect();
     profiles.sort_by_cached_key(|(_, title)| title.to_lowercase());
     let buildings = super::access::person_doors::all_doors(client, &[]).await?;
-    let parameters = parameters(client, form).await?;
-    let values = json!({ "form": form, "parameters": parameters, "profiles": profiles, "buildings": buildings, "problem": problem });
+    let kind = chosen_type(client, form).await?;
+    let is_panel = kind.as_ref().is_some_and(|kind| kind.reports_fire() || kind.protocol.as_deref() == Some("sia"));
+    let values = json!({
+        "form": form, "parameters": parameters(kind.as_ref(), form), "is_panel": is_panel, "profiles": profiles, "buildings": buildings,
+        "problem": problem,
+    });
     client.page("pages/device_new.html", values).await
 }
 
 async fn add(client: Client, Form(form): Form<DeviceForm>) -> Result<Response, PageError> {
     let (site, name) = (form.site.trim(), form.name.trim());
-    let fields = parameters(&client, &form).await?;
+    let fields = parameters(chosen_type(&client, &form).await?.as_ref(), &form);
     let body = NewDevice {
         id: format!("{site}/{name}"),
         profile: optional(&form.profile),

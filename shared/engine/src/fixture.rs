@@ -75,7 +75,7 @@ fn door_profile() -> Profile {
 }
 
 fn reader_profile() -> Profile {
-    let events = [("presented", false), ("tamper", true)].map(|(name, alarm)| (name.into(), EventSpec { title: None, alarm }));
+    let events = [("presented", false), ("tamper", true)].map(|(name, alarm)| (name.into(), EventSpec { alarm, ..EventSpec::default() }));
     profile("reader", CapabilityKind::Reader, Default::default(), events.into())
 }
 

@@ -27,7 +27,7 @@ pub(super) fn check(profile: &Profile) -> Vec<ProfileError> {
     };
     let is_modbus = driver.protocol == Protocol::Modbus;
     let misplaced = [
-        ("parameters", !is_modbus && !driver.parameters.is_empty()),
+        ("parameters", !matches!(driver.protocol, Protocol::Modbus | Protocol::Osdp) && !driver.parameters.is_empty()),
         ("poll_ms", !is_modbus && driver.poll_ms.is_some()),
         ("reads", !is_modbus && !driver.reads.is_empty()),
         ("writes", !is_modbus && !driver.writes.is_empty()),
@@ -38,6 +38,13 @@ pub(super) fn check(profile: &Profile) -> Vec<ProfileError> {
     }
     if [driver.parameters.len(), driver.reads.len(), driver.writes.len(), driver.reported_as.len()].iter().any(|len| *len > ENTRIES_MAX) {
         found.push(problem("", format!("a key has more than {ENTRIES_MAX} entries"), "split the profile, and declare two devices"));
+    }
+    for name in driver.parameters.keys().filter(|name| is_standard_parameter(driver.protocol, name)) {
+        found.push(problem(
+            format!("/parameters/{name}"),
+            "every device of this protocol has this parameter already",
+            "choose another name",
+        ));
     }
     if profile.convention.is_some() {
         found.push(problem("", "a device speaks either MQTT or the protocol of a driver", "remove `convention` or `driver`"));
@@ -56,8 +63,9 @@ fn properties(profile: &Profile) -> impl Iterator<Item = &str> {
     profile.capabilities.iter().flat_map(|capability| capability.state.keys()).map(|name| &**name)
 }
 
+/// Those that the driver must provide: not the levels, which the gateway raises.
 fn events(profile: &Profile) -> impl Iterator<Item = &str> {
-    profile.capabilities.iter().flat_map(|capability| capability.events.keys()).map(|name| &**name)
+    profile.capabilities.iter().flat_map(|capability| capability.events.keys()).map(|name| &**name).filter(|name| !profile.is_level(name))
 }
 
 fn commands(profile: &Profile) -> impl Iterator<Item = (&str, &CommandSpec)> {
@@ -75,7 +83,7 @@ fn check_same(key: &str, declared: Vec<&str>, entries: Vec<&str>) -> Vec<Problem
 fn check_osdp(profile: &Profile) -> Vec<Problem> {
     let neutral = commands(profile).filter(|(_, spec)| spec.class == CommandClass::Neutral).map(|(name, _)| name);
     let kinds: [(&str, Vec<&str>, &[&str]); 3] = [
-        ("property", properties(profile).collect(), &["lock", "open", "tamper"]),
+        ("property", properties(profile).collect(), &["input", "lock", "open", "tamper"]),
         ("event", events(profile).collect(), &[PRESENTED, EXIT_REQUESTED, "tampered"]),
         ("neutral command", neutral.collect(), &["identify"]),
     ];
@@ -116,9 +124,6 @@ fn check_modbus(profile: &Profile, driver: &DriverSpec) -> Vec<Problem> {
     found.extend(check_same("writes", declared, driver.writes.keys().map(|name| &**name).collect()));
     if properties(profile).next().is_none() {
         found.push(problem("", "nothing shows whether the device is connected", "declare a property, such as the state of its relay"));
-    }
-    for name in driver.parameters.keys().filter(|name| is_standard_parameter(name)) {
-        found.push(problem(format!("/parameters/{name}"), "every Modbus device has this parameter already", "choose another name"));
     }
     let offsets = driver.reads.values().map(|read| &read.offset_by).chain(driver.writes.values().map(|write| &write.offset_by));
     for name in offsets.flatten().filter(|name| !driver.parameters.contains_key(*name)) {

@@ -10,7 +10,7 @@ use std::sync::Arc;
 #[serde(deny_unknown_fields)]
 pub struct DriverSpec {
     pub protocol: Protocol,
-    /// Modbus: the parameters that `offset_by` names.
+    /// Modbus and OSDP: the parameters that `offset_by` and levels name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub parameters: BTreeMap<Arc<str>, Parameter>,
     /// Modbus: the time between two readings of all registers. Default: 1 second.

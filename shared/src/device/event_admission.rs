@@ -123,7 +123,7 @@ mod tests {
     fn discovered_device_sends_no_alarms() {
         let mut sensor = profile(CapabilityKind::Sensor, &["fire-confirmed", "Fire_confirmed", "forced", "doorbell"]);
         let mut convention = Convention::default();
-        convention.parameters.insert(DISCOVERY_PARAMETER.into(), Parameter { title: "".into(), default: None });
+        convention.parameters.insert(DISCOVERY_PARAMETER.into(), Parameter::default());
         sensor.convention = Some(Arc::new(convention));
         for name in ["fire-confirmed", "Fire_confirmed", "forced"] {
             assert_eq!(check_event(&sensor, false, name), Err(EventRejection::Reserved), "{name}");

@@ -174,6 +174,9 @@ pub struct PropertySpec {
     /// The value is stale if the device does not report it for this long. Default: 5 minutes.
     #[serde(default)]
     pub stale_after_ms: Option<u64>,
+    /// The neutral command that makes the device report the value. For the property of a [`Level`] of a device that nothing polls.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub read_by: Option<Arc<str>>,
 }
 
 /// The unit of a property as people write it.
@@ -189,6 +192,20 @@ pub struct EventSpec {
     /// An alarm is always written to the log and sent to the cloud immediately.
     #[serde(default)]
     pub alarm: bool,
+    /// The gateway raises the alarm itself while one of these holds.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub holds_while: Vec<Level>,
+}
+
+/// A value of a property that stands for an alarm.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Level {
+    pub property: Arc<str>,
+    pub is: crate::value::Value,
+    /// It applies only to devices whose parameters have these values.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub for_parameters: BTreeMap<Arc<str>, Arc<str>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -320,6 +337,10 @@ impl Profile {
     /// Whether an event of this name is an alarm.
     pub fn is_alarm(&self, event: &str) -> bool {
         self.capabilities.iter().any(|capability| capability.events.get(event).is_some_and(|event| event.alarm))
+    }
+
+    pub fn property(&self, name: &str) -> Option<&PropertySpec> {
+        self.capabilities.iter().find_map(|capability| capability.state.get(name))
     }
 
     pub fn event_title(&self, event: &str) -> Option<&Arc<str>> {

@@ -2,6 +2,7 @@
 
 use super::convention::{BoundedBy, CommandMapping, CompiledConvention, Convention, EventMapping, NO_ID};
 use super::driver_rules;
+use super::levels;
 use super::mode_rules;
 use super::opening_rules::{self, ClassError};
 use super::profile::{AckSpec, Bound, CapabilityKind, CommandClass, CommandSpec, OPENING_EXPIRY_MAX_MS, Profile, ProfileError};
@@ -62,6 +63,7 @@ impl Profile {
         }
         errors.extend(opening_rules::check_names(self).into_iter().map(|error| self.class_error(error)));
         errors.extend(mode_rules::check(self));
+        errors.extend(levels::check(self));
         errors.extend(driver_rules::check(self));
         if let Some(convention) = &self.convention {
             errors.extend(convention.check(self));
@@ -112,7 +114,7 @@ impl Convention {
             );
         }
         for name in capabilities.iter().flat_map(|capability| capability.events.keys()) {
-            if self.events.get(name).is_none_or(Vec::is_empty) {
+            if self.events.get(name).is_none_or(Vec::is_empty) && !profile.is_level(name) {
                 report("/convention/events".into(), format!("the event `{name}` has no entry"), "add an entry `{topic, when, data, id}`");
             }
         }

@@ -17,7 +17,7 @@ type Standard = (&'static str, &'static str, Option<&'static str>);
 const PORT: Standard = ("port", "Serial port, or host and TCP port", None);
 const BAUD: Standard = ("baud", "Baud rate", Some("9600"));
 const GATEWAY: Standard = ("gateway", "Number of the gateway", Some("auto"));
-const OSDP: [Standard; 8] = [
+const OSDP: [Standard; 9] = [
     PORT,
     ("address", "Address on the bus", Some("0")),
     BAUD,
@@ -25,6 +25,7 @@ const OSDP: [Standard; 8] = [
     ("output", "Output with the lock", Some("0")),
     ("contact_input", "Input with the door contact", Some("0")),
     ("exit_input", "Input with the exit button", Some("none")),
+    ("input", "Number of the input", Some("0")),
     GATEWAY,
 ];
 const MODBUS: [Standard; 6] = [
@@ -43,6 +44,7 @@ const SIA: [Standard; 4] = [
     ("silence_s", "Seconds of silence until it counts as offline", Some("300")),
 ];
 const ZKTECO: [Standard; 2] = [("serial", "Serial number", None), ("source", "IP address of the terminal", None)];
+const ENCRYPTIONS: [(&str, bool); 2] = [("aes", true), ("none", false)];
 const BAUD_RATES: [u32; 9] = [1_200, 2_400, 4_800, 9_600, 19_200, 38_400, 57_600, 115_200, 230_400];
 /// Opening other devices can have effects: a watchdog restarts the machine.
 const SERIAL_PORTS: [&str; 4] = ["/dev/tty", "/dev/serial", "/dev/rs485", "/dev/pts/"];
@@ -110,6 +112,19 @@ pub struct OsdpWiring {
     pub output: Option<u8>,
     pub contact: Option<Input>,
     pub exit: Option<Input>,
+    /// For the property `input`.
+    pub input: Option<Input>,
+}
+
+impl OsdpWiring {
+    pub fn inputs(&self) -> impl Iterator<Item = Input> {
+        [self.contact, self.exit, self.input].into_iter().flatten()
+    }
+
+    /// A door's contact or exit button on the input of a fire would start one.
+    fn shares_input_with(&self, other: &Self) -> bool {
+        self.input.is_some_and(|own| other.inputs().any(|input| input.number == own.number))
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -150,8 +165,18 @@ pub struct SiaWiring {
     pub silence_s: u32,
 }
 
-pub(super) fn is_standard_parameter(name: &str) -> bool {
-    MODBUS.iter().any(|(standard, ..)| *standard == name)
+fn standard_parameters(protocol: Protocol) -> &'static [Standard] {
+    match protocol {
+        Protocol::Osdp => &OSDP,
+        Protocol::Modbus => &MODBUS,
+        Protocol::Onvif => &ONVIF,
+        Protocol::Sia => &SIA,
+        Protocol::Zkteco => &ZKTECO,
+    }
+}
+
+pub(super) fn is_standard_parameter(protocol: Protocol, name: &str) -> bool {
+    standard_parameters(protocol).iter().any(|(standard, ..)| *standard == name)
 }
 
 impl Profile {
@@ -164,23 +189,19 @@ impl Profile {
         let Some(driver) = &self.driver else {
             return self.convention.iter().flat_map(|convention| convention.parameters.clone()).collect();
         };
-        let standard: &[Standard] = match driver.protocol {
-            Protocol::Osdp => &OSDP,
-            Protocol::Modbus => &MODBUS,
-            Protocol::Onvif => &ONVIF,
-            Protocol::Sia => &SIA,
-            Protocol::Zkteco => &ZKTECO,
-        };
         let is_needed = |(name, ..): &&Standard| match *name {
             "reader" => self.declares_event(PRESENTED),
             "output" => self.can_open() || self.has_property("lock"),
             "contact_input" => self.has_property("open"),
             "exit_input" => self.declares_event(EXIT_REQUESTED),
+            "input" => self.has_property("input"),
             _ => true,
         };
-        let declare =
-            |&(name, title, default): &Standard| (name.into(), Parameter { title: title.into(), default: default.map(Into::into) });
-        standard.iter().filter(is_needed).map(declare).chain(driver.parameters.clone()).collect()
+        let declare = |&(name, title, default): &Standard| {
+            let choices = if name == "encryption" { ENCRYPTIONS.map(|(word, _)| word.into()).into() } else { Vec::new() };
+            (name.into(), Parameter { title: title.into(), default: default.map(Into::into), choices })
+        };
+        standard_parameters(driver.protocol).iter().filter(is_needed).map(declare).chain(driver.parameters.clone()).collect()
     }
 }
 
@@ -233,6 +254,9 @@ impl Wiring {
             _ if here.address != there.address => None,
             (Self::Osdp(_, own), Self::Osdp(_, other)) if is_same(own.output, other.output) => Some("has the same `address` and `output`"),
             (Self::Osdp(_, own), Self::Osdp(_, other)) if is_same(own.reader, other.reader) => Some("has the same `address` and `reader`"),
+            (Self::Osdp(_, own), Self::Osdp(_, other)) if own.shares_input_with(other) || other.shares_input_with(own) => {
+                Some("uses the same input at this `address`")
+            }
             (Self::Modbus(_, own), Self::Modbus(_, other)) => {
                 let is_shared = |write: &Write| other.writes.values().any(|other| other.has_target_of(write));
                 own.writes.values().any(is_shared).then_some("writes to the same register at this `address`")
@@ -363,7 +387,7 @@ impl Values {
         if contact.zip(exit).is_some_and(|(contact, exit)| contact.number == exit.number) {
             return Err("the parameter `exit_input` names the input of the door contact; use another input".into());
         }
-        Ok(OsdpWiring { reader: number("reader")?, output: number("output")?, contact, exit })
+        Ok(OsdpWiring { reader: number("reader")?, output: number("output")?, contact, exit, input: self.input("input", false)? })
     }
 
     fn modbus(&self, profile: &Profile, driver: &DriverSpec) -> Result<ModbusWiring, String> {
@@ -420,7 +444,7 @@ impl Values {
         Ok(SiaWiring {
             account: self.read("account", "3 to 16 hexadecimal digits", |text| is_account(text).then(|| text.to_ascii_uppercase()))?,
             source: self.source()?,
-            is_encrypted: self.choice("encryption", &[("aes", true), ("none", false)])?,
+            is_encrypted: self.choice("encryption", &ENCRYPTIONS)?,
             silence_s: self.number("silence_s", 5..=604_800)?,
         })
     }

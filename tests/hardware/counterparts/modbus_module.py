@@ -1,7 +1,7 @@
 """A module of pymodbus with the address 1, behind a cable that can fail. It has 16 coils, inputs, holding and input registers.
 
 usage: modbus_module.py (tcp | rtu | serial) FIRST-OF-TWO-PORTS [REGISTER...]   `rtu`: RTU frames over TCP
-input: `coil NUMBER STATE`, or `cable (good | cut | loses-confirmations)`
+input: `coil NUMBER STATE`, `input NUMBER STATE`, or `cable (good | cut | loses-confirmations)`
 output: JSON lines with the port, each write of the gateway, each lost request, and each input that is done
 """
 
@@ -21,6 +21,8 @@ from pymodbus.simulator import DataType, SimData, SimDevice
 
 kind, port, registers = sys.argv[1], int(sys.argv[2]), [int(word, 16) for word in sys.argv[3:]]
 framer, module_address, cable = FramerType.SOCKET if kind == "tcp" else FramerType.RTU, ("127.0.0.1", port + 1), "good"
+READ_DISCRETE_INPUTS = 2
+inputs = {}
 
 
 def report(**fields):
@@ -42,6 +44,11 @@ def forward(descriptor):
                 gateway.write(response)
 
 
+async def read_inputs(function, _first, _address, _count, words, _values):
+    if function == READ_DISCRETE_INPUTS:
+        words[0] = sum(1 << number for number, is_on in inputs.items() if is_on)
+
+
 def accept(server):
     while True:
         with contextlib.suppress(ConnectionError):
@@ -51,7 +58,8 @@ def accept(server):
 tables = [[SimData(0, values=[False] * 16, datatype=DataType.BITS)] for _ in range(2)]
 tables += [[SimData(0, values=(registers + [0] * 16)[:16], datatype=DataType.REGISTERS)] for _ in range(2)]
 options = {"address": module_address, "framer": framer}
-threading.Thread(target=StartTcpServer, args=[SimDevice(1, simdata=tuple(tables))], kwargs=options, daemon=True).start()
+simulated = SimDevice(1, simdata=tuple(tables), action=read_inputs)
+threading.Thread(target=StartTcpServer, args=[simulated], kwargs=options, daemon=True).start()
 for _ in range(600):
     with contextlib.suppress(ConnectionError), socket.create_connection(module_address):
         break
@@ -69,6 +77,8 @@ with ModbusTcpClient("127.0.0.1", port=port + 1, framer=framer) as client:
         match line.split():
             case ["coil", number, state]:
                 client.write_coil(int(number), state == "1")
+            case ["input", number, state]:
+                inputs[int(number)] = state == "1"
             case ["cable", state]:
                 cable = state
         report(done=line.strip())

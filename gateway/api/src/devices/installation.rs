@@ -3,6 +3,7 @@
 use crate::Access::Needs;
 use crate::{Data, Page, PageQuery, Scope, endpoints};
 use serde::{Deserialize, Serialize};
+use spalla_shared::resource::EmergencyPlan;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeMap;
 use utoipa::ToSchema;
@@ -31,6 +32,12 @@ pub struct DeviceType {
     pub is_door: bool,
     /// It reports cards, codes or passes.
     pub is_reader: bool,
+    /// The titles of its events, by name. A title can be empty.
+    #[serde(default)]
+    pub events: BTreeMap<String, String>,
+    /// The commands that an emergency plan can send to it.
+    #[serde(default)]
+    pub outputs: Vec<String>,
     /// Cutting its power does not open it, so `wired` is no way out.
     pub stays_locked_without_power: bool,
     pub parameters: Vec<DeviceTypeParameter>,
@@ -42,12 +49,21 @@ pub struct DeviceType {
     pub connections: Option<BTreeMap<String, String>>,
 }
 
+impl DeviceType {
+    pub fn reports_fire(&self) -> bool {
+        self.events.contains_key(EmergencyPlan::FIRE_EVENT)
+    }
+}
+
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct DeviceTypeParameter {
     pub name: String,
     pub title: String,
     /// May contain `{site}`, `{name}` and `{device}`. Null: each device must state a value.
     pub default: Option<String>,
+    /// Not empty: the only values that it can have.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub choices: Vec<String>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

@@ -6,7 +6,7 @@ use crate::reporter::Reporter;
 use crate::reports::Trouble;
 use crate::secret::DeviceSecret;
 use spalla_shared::device::wiring::{Input, OsdpWiring};
-use spalla_shared::device::{EXIT_REQUESTED, PRESENTED};
+use spalla_shared::device::{EXIT_REQUESTED, PRESENTED, UNKNOWN_LEVEL};
 use spalla_shared::value::Value;
 use tokio::time::Instant;
 
@@ -26,8 +26,8 @@ impl Member {
 
     /// Why the device cannot work with this peripheral.
     pub fn misfit(&self, has: Capabilities) -> Option<Trouble> {
-        let OsdpWiring { output, contact, exit, .. } = self.wiring;
-        let lacks_input = [contact, exit].into_iter().flatten().any(|input| input.number >= has.inputs.into());
+        let output = self.wiring.output;
+        let lacks_input = self.wiring.inputs().any(|input| input.number >= has.inputs.into());
         if lacks_input || output.is_some_and(|output| output >= has.outputs) {
             let text = format!("the reader has {} outputs and {} inputs, numbered from 0; correct the parameters", has.outputs, has.inputs);
             return Some(Trouble::new("wiring", text));
@@ -61,6 +61,10 @@ impl Member {
                 }
                 if let Some(contact) = self.wiring.contact {
                     self.reporter.reading("open", is_active(states, contact).map_or(Value::from("unknown"), Value::Bool));
+                }
+                if let Some(input) = self.wiring.input {
+                    let word = is_active(states, input).map_or(UNKNOWN_LEVEL, |is_on| if is_on { "active" } else { "inactive" });
+                    self.reporter.reading("input", Value::from(word));
                 }
             }
             Reply::Outputs(states) => {

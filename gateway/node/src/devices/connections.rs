@@ -162,6 +162,11 @@ impl ConnectionReporter {
         self.connections.lock().get(device).is_some_and(|connection| connection.owner == owner)
     }
 
+    /// The newest session of a device that is connected to this gateway.
+    pub fn session_of(&self, device: &DeviceId) -> Option<u64> {
+        self.connections.lock().get(device).map(|connection| connection.session)
+    }
+
     /// How long the device has been connected without a bridge. A device behind a bridge may have been out of reach in that time.
     pub fn connected_for(&self, device: &DeviceId) -> Option<Duration> {
         self.connections.lock().get(device).filter(|connection| connection.via.is_none()).map(|connection| connection.since.elapsed())

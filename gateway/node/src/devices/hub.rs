@@ -45,7 +45,7 @@ pub struct DeviceHub {
     pub(super) directory: Directory,
     pub(super) connections: Arc<ConnectionReporter>,
     pub(super) watch: Arc<MessageWatch>,
-    events: Events,
+    pub(super) events: Events,
 }
 
 impl DeviceHub {
@@ -60,6 +60,7 @@ impl DeviceHub {
             connections: connections.clone(),
             metrics: metrics.clone(),
             committer: EventCommitter::new(ingress.clone(), metrics.clone(), options.events_per_day, options.isolation_timeout),
+            levels: Default::default(),
         };
         let directory = Directory { ingress: ingress.clone(), drivers: drivers.into() };
         Arc::new(Self { ingress, telemetry, acks: Arc::default(), metrics, directory, connections, watch: Arc::default(), events })

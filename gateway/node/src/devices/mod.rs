@@ -6,7 +6,7 @@
 //!
 //! ```text
 //! driver -> hub: is it a device of this driver? (directory)
-//!   reading -> telemetry, then events
+//!   reading -> telemetry, levels (alarms that hold while a reading has a value), then events
 //!   event   -> events: needed by a flow, a door, or an alarm? -> Command::Event -> accepted
 //!                                                             \-> no: telemetry only
 //!                                                                 (no quorum: try again, or the site group takes it)
@@ -24,6 +24,7 @@ pub mod driver_services;
 pub mod evacuation_reports;
 mod events;
 pub mod hub;
+pub mod level_watch;
 mod message_watch;
 pub mod metrics;
 pub mod mqtt;

@@ -221,7 +221,7 @@ fn profile() -> Profile {
         ("blink".into(), command(EffectClass::Neutral, None, None)),
         ("lock".into(), command(EffectClass::Securing, None, Some(seen))),
     ]);
-    let event = |name: &str, alarm| (name.into(), EventSpec { title: None, alarm });
+    let event = |name: &str, alarm| (name.into(), EventSpec { alarm, ..EventSpec::default() });
     let events = BTreeMap::from([event("forced", true), event("presented", false), event("humming", false)]);
     let (kind, fail_mode, state) = (CapabilityKind::Lock, Some(FailMode::Secure), BTreeMap::new());
     let capabilities = vec![Capability { id: "lock".into(), kind, fail_mode, state, events, commands }];

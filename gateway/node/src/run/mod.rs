@@ -257,6 +257,8 @@ async fn serve(
     tasks.spawn("idle memory", idle_memory::return_freed_memory());
     tasks.spawn("time zones", time_zones::renew_time_zones(group.clone()));
     tasks.spawn("connections of devices", hub.clone().report_connections());
+    let links = hub.links(crate::devices::mqtt::MqttLink::new(broker.clone(), group.clone(), telemetry.clone()));
+    tasks.spawn("levels of devices", crate::devices::level_watch::watch_levels(hub.clone(), links));
     tasks.spawn("audit of clients", ingress.clone().commit_client_audit());
     tasks.spawn_finite("reload of TLS files", tls_reloader.clone().reload_on_sighup());
     mqtt.start(&broker, &mut tasks);

@@ -46,6 +46,9 @@ pub struct Parameter {
     /// Value for devices that do not set the parameter. May contain `{site}`, `{name}` and `{device}`.
     #[serde(default)]
     pub default: Option<Arc<str>>,
+    /// Not empty: the only values that it can have.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub choices: Vec<Arc<str>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -178,7 +178,7 @@ impl ProfileBuilder {
             let seconds =
                 config.get("expire_after").or_else(|| config.get("off_delay")).and_then(Value::as_i64).and_then(|s| u64::try_from(s).ok());
             let stale_after_ms = seconds.map(|seconds| seconds.saturating_mul(1_000)).filter(|ms| *ms > 0);
-            state.insert(property.clone(), PropertySpec { unit: text(config, "unit_of_measurement"), stale_after_ms });
+            state.insert(property.clone(), PropertySpec { unit: text(config, "unit_of_measurement"), stale_after_ms, read_by: None });
             let template = text(config, "value_template").or_else(|| text(config, "state_value_template"));
             let from = StateMapping { topic: topic.clone(), template, when: None, value: value.into(), time: None };
             self.convention.state.insert(property.clone(), vec![from]);

@@ -189,7 +189,7 @@ fn title(config: &Object, name: &str) -> Arc<str> {
 }
 
 fn profile(name: &str, title: &str, topic: &str, capabilities: Vec<Capability>, convention: Convention) -> Profile {
-    let parameter = Parameter { title: "Topic of the announcement".into(), default: Some(topic.into()) };
+    let parameter = Parameter { title: "Topic of the announcement".into(), default: Some(topic.into()), choices: Vec::new() };
     let convention = Convention { parameters: BTreeMap::from([(DISCOVERY_PARAMETER.into(), parameter)]), ..convention };
     Profile {
         name: profile_name(name),

@@ -7,7 +7,7 @@ use spalla_api::{ApiError, Data, Page};
 use spalla_engine::core::permission::Place;
 use spalla_library::Kind;
 use spalla_shared::connector::DoorsSection;
-use spalla_shared::device::{PRESENTED, Profile};
+use spalla_shared::device::{CommandClass, PRESENTED, Profile};
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeMap;
@@ -45,7 +45,7 @@ async fn types(app: App, principal: Principal, ListDeviceTypes { query }: ListDe
 fn mark_system_door(types: &mut BTreeMap<String, DeviceType>, doors: &DoorsSection, connection: Option<(String, String)>) {
     let Some(kind) = types.get_mut(&*doors.door_profile) else { return };
     let title = doors.door_id.get("title").and_then(Value::as_str).unwrap_or_default().into();
-    kind.parameters = vec![DeviceTypeParameter { name: "door".into(), title, default: None }];
+    kind.parameters = vec![DeviceTypeParameter { name: "door".into(), title, default: None, choices: Vec::new() }];
     kind.connections.get_or_insert_default().extend(connection);
 }
 
@@ -54,18 +54,34 @@ fn describe(profile: &Profile) -> (String, DeviceType) {
         name: name.to_string(),
         title: parameter.title.to_string(),
         default: parameter.default.as_deref().map(Into::into),
+        choices: parameter.choices.iter().map(ToString::to_string).collect(),
     });
+    let events = profile.capabilities.iter().flat_map(|capability| &capability.events);
     let described = DeviceType {
         name: profile.name.to_string(),
         title: if profile.title.is_empty() { &profile.name } else { &profile.title }.to_string(),
         is_door: profile.is_door(),
         is_reader: profile.declares_event(PRESENTED),
+        events: events.map(|(name, event)| (name.to_string(), event.title.as_deref().unwrap_or_default().to_owned())).collect(),
+        outputs: outputs(profile),
         stays_locked_without_power: profile.stays_locked_without_power(),
         parameters: parameters.collect(),
         connections: None,
         protocol: profile.protocol().map(|protocol| protocol.as_str().into()),
     };
     (described.name.clone(), described)
+}
+
+/// Neither those of doors, nor openings, nor those that only ask for a reading.
+fn outputs(profile: &Profile) -> Vec<String> {
+    if profile.is_door() {
+        return Vec::new();
+    }
+    let properties = profile.capabilities.iter().flat_map(|capability| capability.state.values());
+    let questions: Vec<_> = properties.filter_map(|property| property.read_by.as_ref()).collect();
+    let commands = profile.capabilities.iter().flat_map(|capability| &capability.commands);
+    let switching = commands.filter(|(name, spec)| spec.class != CommandClass::Opening && !questions.contains(name));
+    switching.map(|(name, _)| name.to_string()).collect()
 }
 
 async fn authority(app: App, _: ShowDeviceAuthority) -> Result<Data<DeviceAuthority>, ApiError> {

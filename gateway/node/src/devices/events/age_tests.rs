@@ -88,7 +88,7 @@ async fn a_passage_gets_the_time_of_reception_if_the_device_has_been_connected_f
     let fixture = fixture();
     fixture.group.change(|state| {
         let mut profile = (*state.profiles["test"]).clone();
-        let passed = spalla_shared::device::EventSpec { title: None, alarm: false };
+        let passed = spalla_shared::device::EventSpec::default();
         profile.capabilities[0].events.insert("passed".into(), passed);
         state.profiles.insert("test".into(), Arc::new(profile));
     });

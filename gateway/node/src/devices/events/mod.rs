@@ -5,6 +5,7 @@ mod age;
 mod commit;
 mod credentials;
 mod freshness;
+pub(super) mod levels;
 mod normalize;
 mod numbers;
 
@@ -17,10 +18,12 @@ use super::telemetry::{Quality, STALE_AFTER_DEFAULT_MS, Telemetry};
 use crate::auth::signed_claims::{self, Purpose};
 use crate::ingress::Ingress;
 use credentials::{verify_presented, with_card_holder};
+use levels::{DueAlarm, Levels};
 use normalize::{NormalizedEvent, Origin, from_device, from_reading, time_of_repetition};
+use parking_lot::Mutex;
 use spalla_broker::clock::wall_now;
 use spalla_consensus::Doubt;
-use spalla_drivers::{Answer, Event, Reading, Reception};
+use spalla_drivers::{Answer, Event, Reading, Reception, Transmission};
 use spalla_engine::ClientAuditAction;
 use spalla_engine::mesh::mirror_lag;
 use spalla_shared::device::{ADMITTED, EventRejection, PASSED, PRESENTED, check_event};
@@ -29,6 +32,7 @@ use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::time::Instant;
 
 /// Time for a device to send its stored events after it has connected. Later passages get the time of reception: with the time of a slow
 /// device clock, an exit would be older than the entry before it, and anti-passback would refuse the next entry.
@@ -44,6 +48,7 @@ pub(super) struct Events {
     pub connections: Arc<ConnectionReporter>,
     pub metrics: Arc<DeviceMetrics>,
     pub committer: EventCommitter,
+    pub levels: Mutex<Levels>,
 }
 
 /// When a transmission arrived by the clock of this machine, with which telemetry measures the age of readings.
@@ -120,7 +125,7 @@ impl Events {
         let (device, Reading { value, time }, now) = (known.id, reading, reception.at);
         self.record_clock(device, time, reception);
         let time = if age::is_sent_at_once(known.profile.as_deref(), reception) { reception.first_at } else { time };
-        let spec = known.profile.as_ref().and_then(|profile| profile.capabilities.iter().find_map(|c| c.state.get(property)));
+        let spec = known.profile.as_ref().and_then(|profile| profile.property(property));
         let stale_after_ms = spec.and_then(|spec| spec.stale_after_ms).unwrap_or(STALE_AFTER_DEFAULT_MS);
         let age_ms = now.since(time.unwrap_or(now));
         let received_at = own_time_of(reception);
@@ -134,6 +139,10 @@ impl Events {
             }
         };
         self.metrics.counters.readings.inc();
+        let is_current = age::is_direct(reception) && age_ms <= stale_after_ms;
+        if is_current && let answer @ Answer::TryAgain(_) = self.observe_level(known, property, &value, reception).await {
+            return answer;
+        }
         let origin = Origin { device, id: self.ingress.repetitions.next_event_id(reception), now };
         // A report that is sent again finds its own value as the previous one.
         let is_new = previous != value || reception.first_at.is_some();
@@ -151,6 +160,49 @@ impl Events {
         // A stored reading from the past describes a state, not a change: it must not start a flow late.
         normalized.historical |= reception.transmission.is_stored_state && age_ms > 0;
         self.committer.commit(device, normalized, reception).await
+    }
+
+    /// Raises the alarms that begin with a current reading.
+    async fn observe_level(&self, known: &KnownDevice<'_>, property: &str, value: &Value, reception: &Reception<'_>) -> Answer {
+        let Some(profile) = known.profile.as_ref().filter(|profile| profile.levels().any(|(_, level)| *level.property == *property)) else {
+            return Answer::Accepted;
+        };
+        let Some(device) = self.ingress.groups().find_map(|group| group.state().read().device(known.id).cloned()) else {
+            return Answer::Accepted;
+        };
+        let session = self.connections.session_of(known.id);
+        let due = self.levels.lock().observe(&device, profile, session, (property, value), Instant::now());
+        for alarm in due {
+            // The watch repeats the alarm in any case. A sender that can repeat the reading also covers a restart of this gateway.
+            if let answer @ Answer::TryAgain(_) = self.raise_level(&alarm).await
+                && reception.transmission.is_repeatable
+            {
+                self.ingress.repetitions.defer(reception, Instant::now());
+                return answer;
+            }
+        }
+        Answer::Accepted
+    }
+
+    /// Commits the alarm of a level. It stays due until that has succeeded.
+    pub async fn raise_level(&self, alarm: &DueAlarm) -> Answer {
+        let DueAlarm { device, name, .. } = alarm;
+        let transmission = Transmission {
+            sender: device.as_str(),
+            address: name,
+            content: alarm.id.as_bytes(),
+            is_repeatable: true,
+            ..Transmission::default()
+        };
+        let reception = self.ingress.repetitions.identify(transmission, Instant::now(), self.ingress.mesh.time_of_day().now);
+        let data = Value::object(alarm.zone.clone().map(|zone| ("zone", Value::String(zone))));
+        let origin = Origin { device, id: alarm.id.clone(), now: reception.at };
+        let event = from_device(&origin, name, Event { id: None, time: None, historical: alarm.is_historical, data }, true);
+        let answer = self.committer.commit(device, event, &reception).await;
+        if !matches!(answer, Answer::TryAgain(_)) {
+            self.levels.lock().settle(alarm, Instant::now());
+        }
+        answer
     }
 
     /// The time that the device reports. `None`: it reports none, or the time of reception is more accurate.

@@ -61,7 +61,10 @@ fn add_sensor(main: &mut ProposedDevice, part: &ProposedDevice) -> Option<()> {
         return None;
     }
     let parameter: Arc<str> = format!("sensor{}", convention.parameters.len()).into();
-    convention.parameters.insert(parameter.clone(), Parameter { title: "Announcement of a sensor".into(), default: Some(topic.clone()) });
+    convention.parameters.insert(
+        parameter.clone(),
+        Parameter { title: "Announcement of a sensor".into(), default: Some(topic.clone()), choices: Vec::new() },
+    );
     convention.state.insert(name.clone(), mappings.clone());
     profile.capabilities.push(Capability { id: name.clone(), state: [(name, spec.clone())].into(), ..sensor.clone() });
     main.parameters.insert(parameter, topic.clone());

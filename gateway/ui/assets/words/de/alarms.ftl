@@ -19,6 +19,7 @@ alarm-panic = Notruftaste
 alarm-medical = Medizinischer Notfall
 alarm-hazard = Gas, Wasser oder andere Gefahr
 alarm-power-fault = Störung der Stromversorgung
+alarm-input-fault = Störung des Eingangs
 alarm-jammed = Blockiert
 alarm-lost = Keine Verbindung
 alarm-fire-suspected = Brandverdacht

@@ -190,6 +190,7 @@ event-spalla-device-panic = Notruftaste
 event-spalla-device-medical = Medizinischer Notfall
 event-spalla-device-hazard = Gas, Wasser oder andere Gefahr
 event-spalla-device-power-fault = Störung der Stromversorgung
+event-spalla-device-input-fault = Störung des Eingangs
 event-spalla-device-jammed = Blockiert
 event-spalla-device-fire-suspected = Brandverdacht
 event-spalla-device-fire-confirmed = Brand bestätigt

@@ -131,6 +131,7 @@ recorded-burglary = Einbruch
 recorded-medical = Medizinischer Notfall
 recorded-hazard = Gas, Wasser oder andere Gefahr
 recorded-power-fault = Störung der Stromversorgung
+recorded-input-fault = Störung des Eingangs
 recorded-jammed = blockiert
 recorded-fire-suspected = Brandverdacht
 recorded-fire-confirmed = Brand bestätigt

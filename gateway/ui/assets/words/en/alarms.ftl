@@ -19,6 +19,7 @@ alarm-panic = Panic button
 alarm-medical = Medical emergency
 alarm-hazard = Gas, water or another hazard
 alarm-power-fault = Power fault
+alarm-input-fault = Input fault
 alarm-jammed = Jammed
 alarm-lost = No connection
 alarm-fire-suspected = Fire suspected

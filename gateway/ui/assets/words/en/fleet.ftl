@@ -190,6 +190,7 @@ event-spalla-device-panic = Panic button
 event-spalla-device-medical = Medical emergency
 event-spalla-device-hazard = Gas, water or another hazard
 event-spalla-device-power-fault = Power fault
+event-spalla-device-input-fault = Input fault
 event-spalla-device-jammed = Jammed
 event-spalla-device-fire-suspected = Fire suspected
 event-spalla-device-fire-confirmed = Fire confirmed

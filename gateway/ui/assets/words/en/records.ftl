@@ -131,6 +131,7 @@ recorded-burglary = burglary
 recorded-medical = medical emergency
 recorded-hazard = gas, water or another hazard
 recorded-power-fault = power fault
+recorded-input-fault = input fault
 recorded-jammed = jammed
 recorded-fire-suspected = fire suspected
 recorded-fire-confirmed = fire confirmed

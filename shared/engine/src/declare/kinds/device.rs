@@ -56,6 +56,7 @@ impl Deployable for Device {
             return Err(format!("there is no profile `{}`; declare it first or in the same deploy", self.profile));
         };
         check_convention(after, profile, self)?;
+        profile.check_choices(&self.parameters)?;
         if !self.admits.is_empty() && !is_bridge(profile) {
             return Err(format!("`admits` is only for bridges, and the profile `{}` has no `bridge: true`", self.profile));
         }
