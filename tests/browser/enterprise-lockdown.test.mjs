@@ -5,6 +5,7 @@ import { after, afterEach, before, test } from "node:test";
 import { Company, PHONE } from "./company/company.mjs";
 import { connectControlPlane } from "./company/control-plane.mjs";
 import { decide, giveAllClear, switchOn } from "./company/emergency.mjs";
+import { savePlan, setUpFire } from "./company/plans.mjs";
 import { until } from "./demo.mjs";
 
 const OFFLINE = ["Stairs 1", "Stairs 2", "Stairs 3", "Stairs 4", "Stairs 5"];
@@ -21,7 +22,10 @@ before(async () => {
     await company.devices[`tower/stairs-${number}`].stop();
   }
   for (const site of ["tower", "works"]) await company.addDevice(`${site}/panel`, "Fire panel", "fire-panel");
-  for (const site of ["tower", "works"]) await switchOn(company, "fire-release", { approvals: "1" }, site);
+  for (const site of ["tower", "works"]) {
+    await setUpFire(company, site, "Car park");
+    await savePlan(company.operator, { approvals: "1" }, `${site}/fire`);
+  }
   gus = await company.hire("tower", "Gus Guard", "gus", "guard");
   wendy = await company.hire("works", "Wendy Warden", "wendy", "guard", PHONE);
   console.log(`set-up of the enterprise: ${company.effort.clicks} clicks, ${company.effort.fields} fields`);

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
 import { Company, PHONE, TABLET, fill, rollCall } from "./company/company.mjs";
 import { decide, giveAllClear } from "./company/emergency.mjs";
+import { setUpFire } from "./company/plans.mjs";
 import { Staff } from "./company/staff.mjs";
 import { hold, until } from "./demo.mjs";
 
@@ -25,8 +26,7 @@ before(async () => {
   gwen = await office.hire("soho", "Gwen Ortiz", "gwen", "guard");
   tablet = await office.hire("soho", "Tablet", "tablet", "kiosk", TABLET);
   await office.receiveAt("soho", { entrances: ["soho/front"], rooms: ["soho/loft"], reception: "host" });
-  await office.operator.open("/setup/fire");
-  await office.operator.press("Switch the fire release on");
+  await setUpFire(office, "soho", "Corner of Prince Street");
   await office.operator.shows("The fire release is switched on");
   console.log(`set-up of the office: ${office.effort.clicks} clicks, ${office.effort.fields} fields`);
 

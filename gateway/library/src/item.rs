@@ -1,5 +1,6 @@
 //! The files of the library. Each has one resource and its name, and is parsed when it is first used.
 
+use crate::plans::{REPLACED_BY_PLANS, is_on_anywhere};
 use rust_embed::RustEmbed;
 use spalla_engine::{State, version_order};
 use spalla_shared::connector::Connector;
@@ -163,7 +164,23 @@ impl Item {
 
     /// Whether lists show it to this mesh.
     pub fn is_offered(&self, state: &State) -> bool {
-        self.successor().is_none() || state.newest_version_of(&self.name).is_some()
+        let is_replaced = self.successor().is_some() || self.is_replaced_by_plans();
+        !is_replaced || (state.newest_version_of(&self.name).is_some() && !self.is_retired(state))
+    }
+
+    pub fn is_replaced_by_plans(&self) -> bool {
+        REPLACED_BY_PLANS.contains(&self.name.as_str())
+    }
+
+    /// Whether the mesh has switched this flow off in favour of emergency plans.
+    pub fn is_retired(&self, state: &State) -> bool {
+        self.is_replaced_by_plans() && !is_on_anywhere(state, &self.name)
+    }
+
+    /// Whether the current version of this flow in the mesh is the file of this library.
+    pub(crate) fn is_deployed_unchanged(&self, state: &State) -> bool {
+        let deployed = state.current_flow(&self.name).and_then(|key| state.flow(key));
+        matches!((deployed, self.resource()), (Some(deployed), Some(Resource::Flow(own))) if deployed.document == own.document)
     }
 
     /// The flows of the library that this flow runs.

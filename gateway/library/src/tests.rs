@@ -11,7 +11,7 @@ use spalla_shared::resource::{self, Resource};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 
-fn apply(world: &mut World, text: &str) {
+pub(crate) fn apply(world: &mut World, text: &str) {
     let mut resources = resource::read(text).unwrap();
     add_missing(&world.state, &mut resources).unwrap();
     world.apply(validation::deploy(&world.state, resources, Actor::system()).unwrap()).reply.unwrap();
@@ -142,7 +142,7 @@ fn a_replaced_flow_is_offered_only_to_a_mesh_that_has_it() {
     assert_eq!(items().iter().filter_map(Item::successor).count(), 8);
     for item in items() {
         let mut world = World::new(Timestamp(0));
-        assert_eq!(item.is_offered(&world.state), item.successor().is_none(), "{}", item.name);
+        assert_eq!(item.is_offered(&world.state), item.successor().is_none() && !item.is_replaced_by_plans(), "{}", item.name);
         let Some(successor) = item.successor() else { continue };
         assert!(Kind::Flow.get(successor).is_some_and(|next| next.successor().is_none()), "{successor} must be a current ready flow");
         assert!(added(&world.state, &format!("{{ kind: settings, flow: {} }}", item.name)).contains(&item.name), "its name keeps working");

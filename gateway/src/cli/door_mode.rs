@@ -11,6 +11,8 @@ use spalla_api::flows::instances::ShowInstance;
 use std::process::ExitCode;
 use std::time::Duration;
 
+const TO_PLANS: &str = "change to emergency plans on the page Settings";
+
 const OPENING_READ_INTERVAL: Duration = Duration::from_millis(200);
 /// Twice the 5 seconds that the flow gives a door for its answer.
 const OPENING_READS_MAX: usize = 50;
@@ -123,19 +125,16 @@ fn print(list: &DoorModeList) {
     if *lacks_fire_flow && *lacks_fire_panel {
         outln!("no device of this building can confirm a fire, so a fire releases no door; declare its fire alarm panel");
     } else if *lacks_fire_flow || fire_flow_gap.is_some() {
-        let settings = format!("spalla flow settings spalla/fire-release --site {}", modes.site);
-        match fire_flow_gap {
-            None => outln!("no flow releases the doors in a fire; run `{settings} --on`"),
-            Some(FireFlowGap::NeedsMesh) => outln!("the fire release is off, so doors can stay shut in a fire; run `{settings} --on`"),
-            Some(FireFlowGap::OtherPanels) => {
-                outln!("the release ignores a fire alarm panel of this building, so doors can stay shut; see `panels` in");
-                outln!("`{settings}`, and in the settings of spalla/evacuation");
-            }
-            Some(FireFlowGap::Outdated) => {
-                outln!("the flow for a fire is outdated and can leave doors shut; run `spalla library deploy spalla/fire-release`, then");
-                outln!("`{settings} --on`");
-            }
-        }
+        let (problem, advice) = match fire_flow_gap {
+            None => ("no plan and no flow releases the doors in a fire", "set up the emergency plan `fire` on the page Set-up"),
+            Some(FireFlowGap::NeedsMesh) => ("the fire release is off, so doors can stay shut in a fire", TO_PLANS),
+            Some(FireFlowGap::OtherPanels) => (
+                "the release ignores a fire alarm panel of this building, so doors can stay shut",
+                "see `started_by` in its emergency plans, or `panels` in the settings of its flows for a fire",
+            ),
+            Some(FireFlowGap::Outdated) => ("the flow for a fire is outdated and can leave doors shut", TO_PLANS),
+        };
+        outln!("{problem}; {advice}");
     }
     for DoorModeRow { id, mode, unconfirmed, lockdown_cover, fire_cover, .. } in doors {
         let doubt = unconfirmed.as_ref().map(|doubt| format!(", not confirmed: {}", cell(doubt))).unwrap_or_default();

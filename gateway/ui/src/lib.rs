@@ -19,6 +19,7 @@ mod badges;
 mod blocks;
 mod browser_security;
 mod buildings;
+mod change_over;
 pub mod client;
 mod concurrent_edits;
 mod connections;
@@ -152,6 +153,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(audit::routes())
         .merge(badges::routes())
         .merge(buildings::routes())
+        .merge(change_over::routes())
         .merge(connections::routes())
         .merge(deletion::routes())
         .merge(desk_equipment::routes())

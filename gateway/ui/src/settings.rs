@@ -24,12 +24,13 @@ use spalla_shared::id::{Actor, WorkItemId};
 use spalla_shared::verb::Verb;
 
 /// The kinds of resources that the overview counts, for those who may change them.
-const COUNTED: [(&str, Verb); 8] = [
+const COUNTED: [(&str, Verb); 9] = [
     ("area", Verb::Devices),
     ("pool", Verb::Devices),
     ("printer", Verb::Devices),
     ("register", Verb::Flows),
     ("visit-kind", Verb::Flows),
+    ("emergency-plan", Verb::Flows),
     ("connection", Verb::Connections),
     ("webhook", Verb::Connections),
     ("client", Verb::Connections),

@@ -22,6 +22,24 @@ const PROFILES = {
       },
     };
   },
+  // `device.setInput` moves the contact of the panel.
+  "shelly-fire-input": (device, send) => {
+    const prefix = `shelly-${device.name}`;
+    let state = false;
+    device.setInput = (isClosed) => {
+      state = isClosed;
+      return send(`${prefix}/events/rpc`, { method: "NotifyStatus", params: { ts: 12.5, "input:0": { id: 0, state } } });
+    };
+    return {
+      topic: `${prefix}/rpc`,
+      greet: () => send(`${prefix}/online`, true),
+      answer(text) {
+        const { id, src } = JSON.parse(text);
+        send(`${src}/rpc`, { id, src: `shellyplusi4-${device.name}`, dst: src, result: { id: 0, state } });
+        return false;
+      },
+    };
+  },
   "tasmota-strike": ({ name }, send) => ({
     topic: `cmnd/${name}/#`,
     greet: () => Promise.all([send(`tele/${name}/LWT`, "Online"), send(`stat/${name}/POWER`, "OFF")]),

@@ -3,13 +3,10 @@
 import { hold } from "../demo.mjs";
 import { openSetting } from "./processes.mjs";
 
-// Switches a ready flow on with its default settings and `values`, in the first building or in `site`.
-export async function switchOn(company, flow, values = {}, site) {
+// Switches a ready flow on with its default settings and `values`, also one that plans have replaced and that no list offers.
+export async function switchOn(company, flow, values = {}, site = Object.keys(company.sites)[0]) {
   const page = company.operator;
-  await page.follow("Flows", page.locator("nav"));
-  await page.follow("Ready flows");
-  await page.locator(`a[href='/flows/settings/spalla/${flow}'], a[href^='/flows/settings/spalla/${flow}?']`).first().click();
-  if (site) await page.goto(await page.locator(`.tabs a[href$='site=${site}']`).evaluate((tab) => tab.href));
+  await page.open(`/flows/settings/spalla/${flow}?site=${site}`);
   for (const [name, value] of Object.entries(values)) await (await openSetting(page, name)).fill(value);
   await page.locator("main button.primary").first().click();
   await page.locator(".banner.good").first().waitFor();

@@ -159,6 +159,7 @@ pub const REFUSED: &[(&str, &str)] = &[
     ("DeleteResource", "/resources/device/plant%2Fspare"),
     ("DeployLibraryItem", "/library/spalla%2Falarm/deploy {}"),
     ("KeepLibraryItem", "/library/spalla%2Falarm/keep"),
+    ("MakeChangeOver", "/emergency-plans/change-over {}"),
     ("ReloadListeners", "/listeners/reload"),
 ];
 
@@ -170,7 +171,7 @@ pub const DECLARED: &str = "
     DownloadBackup ChangeCertificates RotateSecrets InviteGateway RemoveMember TransferLeadership ShareCloudLogin TakeRestartTurn SkipEntry
     SetSiteAddress DemoteMember PreviewPromotion PromoteGateway
     CreateLoginCode SendLoginMail ExportPersonalData ErasePerson RemoveLogin EndSessions ListTokens CreateToken RemoveToken RenewToken
-    PreviewErasure ShowPersonSources ChangePerson ShowSetup ReadPeopleSheet
+    PreviewErasure ShowPersonSources ChangePerson ShowSetup ShowChangeOver DeclineChangeOver ReadPeopleSheet
     ShowHistory PruneHistory ConfirmArchive ChangeOrganisation SetLogo RemoveLogo TestPolicies
     FindLogin ListOperations
     ListConnections ShowConnection CheckConnection RunFeed ConfirmFeedDeletions ShowMail SetMailServer RemoveMailServer SendTestMail

@@ -156,3 +156,41 @@ async fn an_open_fire_alarm_says_whether_its_doors_are_released() {
     assert!(node.cli_async(&["door-mode", "lockdown", "hq", "--reason", "An intruder"]).await.status.success());
     wait_for(&gus, &item, "is in force again").await;
 }
+
+#[tokio::test]
+async fn a_mesh_with_the_flows_is_offered_plans_and_changes_to_them_outside_an_emergency() {
+    const OFFER: &str = "Emergency plans can replace";
+    const PAGE: &str = "/settings/emergency-plans/change-over";
+    let mesh = two_buildings().await;
+    let node = &mesh.nodes[0];
+    let olga = Browser::log_in(&node.api, "olga").await;
+    let is_offered = async || node.api.get("/problems").await.text.contains("emergency-flows");
+    assert!(!olga.page("/flows/library").await.contains("flow-fire-release"), "a new mesh is not offered the flows");
+    assert!(!olga.page("/settings/emergency-plans").await.contains(OFFER));
+
+    let values = "{ buildings: [ plant ], approvals: 1, subject: Out, message: Meet at the oak. }";
+    node.api.declare(&format!("{{ kind: settings, flow: spalla/evacuation, site: hq, enabled: true, values: {values} }}")).await;
+    until("the change is a problem", async || is_offered().await.then_some(())).await;
+    let page = wait_for(&olga, PAGE, "Meet at the oak.").await;
+    assert!(page.contains("Also the present panels of hq") && page.contains("Your subject line is not carried over"), "{page}");
+    olga.post(PAGE, &format!("{PAGE}/decline"), &[]).await;
+    until("the problem has ended", async || (!is_offered().await).then_some(())).await;
+
+    assert!(node.cli_async(&["door-mode", "lockdown", "hq", "--reason", "An intruder"]).await.status.success());
+    let refused = node.api.post("/emergency-plans/change-over", &json!({})).await;
+    assert!(refused.status == 409 && refused.text.contains("an emergency is in force"), "{}", refused.text);
+    assert!(node.cli_async(&["door-mode", "end-lockdown", "hq", "--reason", "Gone"]).await.status.success());
+    until("the change is offered again", async || (!olga.page(PAGE).await.contains("An emergency is in force")).then_some(())).await;
+    olga.post(PAGE, PAGE, &[]).await;
+    assert!(!olga.page("/settings/emergency-plans").await.contains(OFFER));
+    wait_for(&olga, "/setup/fire", PROMISE).await;
+
+    let login = declare_device(node, json!({ "id": "hq/fire-panel", "profile": "fire-panel" })).await;
+    Device::connect(&login, Version::V5).await.publish_event("fire-confirmed", &json!({ "id": "fire" })).await.expect("acknowledged");
+    until("only plans run the fire, in both buildings", async || {
+        let all = node.api.get("/emergencies").await;
+        let plans: Vec<String> = all.data().as_array()?.iter().map(|one| format!("{} {}", one["site"], one["plan"])).collect();
+        (plans.len() == 2 && plans.iter().all(|plan| plan.ends_with("\"fire\""))).then_some(())
+    })
+    .await;
+}

@@ -88,7 +88,7 @@ const OTHER_KINDS: &str = "
     two-voters no-spare address-stuck group-halted restored backup-overdue export-needed history-does-not-fit
     plain-mqtt cloud-unreachable heartbeat-failing readings-not-kept monitor-raised monitor-silent
     mail-failing mail-without-password mail-deferred mail-missing mail-overridden admitted-in-lockdown doors-not-back no-time-zone
-    fire-release-outdated newer-flow newer-profile newer-connector passback-unconfirmed flows-stopped site-flows-stopped
+    fire-release-outdated newer-flow newer-profile newer-connector emergency-flows passback-unconfirmed flows-stopped site-flows-stopped
     connection-failing login-refused removals-unconfirmed token-expired token-known-to-leaver token-lacks-rights";
 
 fn list_kinds(rows: &[Row]) -> BTreeSet<&'static str> {

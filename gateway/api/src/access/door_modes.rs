@@ -35,13 +35,13 @@ pub struct DoorModeQuery {
     pub after: Option<String>,
 }
 
-/// Why doors can stay shut in a fire, although a flow for it is switched on.
+/// Why doors can stay shut in a fire, although a plan or a flow for it exists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum FireFlowGap {
     /// The release depends on an old version of a ready flow.
     Outdated,
-    /// The setting `panels` of the flow leaves out a fire alarm panel of this building.
+    /// Neither a plan nor the setting `panels` of a flow takes every fire of one of the panels of this building.
     OtherPanels,
     /// Only a flow of the mesh releases the doors, so nothing does while the building is cut off.
     NeedsMesh,
@@ -63,7 +63,7 @@ pub struct DoorModeList {
     pub offline_titles: Vec<String>,
     /// Number of doors that nothing covers in a fire.
     pub uncovered_in_fire: usize,
-    /// No life-safety flow that can open doors starts when a fire is confirmed at the site, so only wiring releases its doors.
+    /// No emergency plan, and no life-safety flow that can open doors, starts when a fire is confirmed at the site, so only wiring releases its doors.
     #[serde(default)]
     pub lacks_fire_flow: bool,
     /// No device of the building can confirm a fire, so a flow that waits for that does not count.

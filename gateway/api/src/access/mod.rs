@@ -4,6 +4,7 @@ pub mod answers;
 pub mod areas;
 pub mod badges;
 pub mod blocks;
+pub mod change_over;
 pub mod credentials;
 pub mod door_control;
 pub mod door_modes;
@@ -23,6 +24,7 @@ pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[
     areas::ENDPOINTS,
     badges::ENDPOINTS,
     blocks::ENDPOINTS,
+    change_over::ENDPOINTS,
     credentials::ENDPOINTS,
     door_control::ENDPOINTS,
     door_modes::ENDPOINTS,

@@ -58,9 +58,15 @@ pub struct BuildingProgress {
     /// A device there can confirm a fire.
     #[serde(default)]
     pub has_fire_panel: bool,
-    /// A flow that is on there releases the doors in a fire.
+    /// An emergency plan, or a flow that is on there, releases the doors in a fire.
     #[serde(default)]
     pub has_fire_release: bool,
+    /// The resource that is its emergency plan `fire`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fire_plan: Option<String>,
+    /// Of that plan.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub muster_point: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fire_flow_gap: Option<FireFlowGap>,
 }

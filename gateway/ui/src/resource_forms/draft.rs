@@ -6,9 +6,9 @@
 
 use super::field::{Reasons, set};
 use super::layout::{self, Layout};
-use super::register;
 use super::subject::Subject;
-use crate::access::editor::{Typed, name_of};
+use super::{emergency_plan, plan_preview, register};
+use crate::access::editor::{Typed, exists, name_of};
 use crate::client::Client;
 use crate::error::ApiRefusal;
 use crate::{PageError, segment, settings, translations};
@@ -37,12 +37,15 @@ pub struct Draft {
     text: Option<String>,
     reasons: Reasons,
     problem: Option<Value>,
+    /// Of an emergency plan.
+    preview: Option<Value>,
 }
 
 impl Draft {
     /// `form`: what it begins with.
     pub fn new(subject: Subject, form: Value) -> Self {
-        Self { subject, name: None, version: String::new(), form, is_saved: false, text: None, reasons: Reasons::new(), problem: None }
+        let (version, reasons) = (String::new(), Reasons::new());
+        Self { subject, name: None, version, form, is_saved: false, text: None, reasons, problem: None, preview: None }
     }
 
     /// Also opens what needs no declaration: a default role, and the settings of the organisation.
@@ -89,6 +92,9 @@ impl Draft {
             self.form["title"] = json!(layout::shown_title(&self.form));
         }
         let layout = Layout::of(client, self.subject, &self.form, self.name.is_none()).await?;
+        if let Some(name) = self.name.as_deref().filter(|_| self.subject == Subject::EmergencyPlans && !as_yaml) {
+            self.preview = plan_preview::read(client, &self.subject.fold(self.form.clone(), name)).await.ok();
+        }
         self.page(client, &layout).await
     }
 
@@ -131,10 +137,16 @@ impl Draft {
         Ok(Some(format!("{}?done={done}", self.subject.address())))
     }
 
-    /// Returns the address of the next page. `None`: a field was refused.
+    /// Whether it is saved under another name than it was opened with.
+    fn is_copy(&self, name: &str) -> bool {
+        self.name.as_deref().is_some_and(|opened| opened != name)
+    }
+
+    /// Returns the address of the next page. `None`: a field was refused, or only a preview was asked for.
     async fn save_fields(&mut self, client: &Client, layout: &Layout, typed: &Typed) -> Result<Option<String>, ApiRefusal> {
         let (subject, is_new) = (self.subject, self.name.is_none());
         let name = match &self.name {
+            Some(name) if subject == Subject::EmergencyPlans => emergency_plan::name_at_site(&self.form, name),
             Some(name) => name.clone(),
             None if subject == Subject::Connections => typed.text("name"),
             None => self.name_from(&typed.text("title")),
@@ -144,6 +156,14 @@ impl Draft {
             return Ok(None);
         }
         let mut document = subject.fold(self.form.clone(), &name);
+        if subject == Subject::EmergencyPlans && !typed.text("preview").is_empty() {
+            self.preview = Some(plan_preview::read(client, &document).await?);
+            return Ok(None);
+        }
+        // The plan for every building stays, and the building gets one of its own.
+        if self.is_copy(&name) {
+            self.version.clear();
+        }
         if let Some(slot) = layout.connector.as_ref().and_then(|connector| connector.secret_slot.as_ref())
             && document["secrets"][slot].is_null()
         {
@@ -187,6 +207,12 @@ impl Draft {
         }
         if self.subject == Subject::Registers {
             refused.extend(register::mistake(&self.form).map(|key| ("fields".into(), key)));
+        }
+        if self.subject == Subject::EmergencyPlans {
+            refused.extend(emergency_plan::mistakes(&self.form).into_iter().map(|(field, key)| (field.into(), key)));
+            if self.is_copy(name) && exists(client, self.subject.kind(), name).await? {
+                refused.push(("site".into(), "plan-why-has-own"));
+            }
         }
         // A default role is not declared, but a new one must not replace it.
         if self.subject == Subject::Roles && self.name.is_none() && layout::roles(client).await?.iter().any(|role| role.name == name) {
@@ -261,6 +287,7 @@ impl Draft {
         match self.subject {
             Subject::Rooms => format!("{}{}", Area::ROOM_PREFIX, name_of(title)),
             Subject::Monitors => format!("{}/{}", super::monitor::site_of(&self.form), name_of(title)),
+            Subject::EmergencyPlans => emergency_plan::name_at_site(&self.form, &name_of(title)),
             _ => name_of(title),
         }
     }
@@ -275,6 +302,7 @@ impl Draft {
             "name": name, "version": self.version, "is_saved": self.is_saved, "is_part": subject.part().is_some(), "form": form,
             "title": layout::shown_title(form), "sections": sections.collect::<Vec<_>>(), "text": self.text, "reasons": reasons,
             "problem": self.problem, "connector": layout.connector, "permission": subject.permission(), "secret": null,
+            "preview": self.preview,
             "login": layout.login.map(|login| json!({ "name": login.name(), "fields": login.fields() })),
         });
         if let Some(name) = name

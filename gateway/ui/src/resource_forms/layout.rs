@@ -1,9 +1,11 @@
 //! The fields of each form, in sections, with the choices that the mesh has for them.
 
+use super::emergency_plan;
 use super::field::Control::{Check, Checks, Date, Flag, Lines, Member, Number, Radio, Select, Text, Time};
 use super::field::{Choice, Field, escape};
 use super::login::Login;
 use super::monitor;
+use super::plan_choices::PlanChoices;
 use super::register;
 use super::subject::Subject;
 use super::visit_kind;
@@ -55,6 +57,7 @@ impl Layout {
             }
             Subject::Registers => register::sections(title(), &role_choices(client, "").await?, stages(client, form).await),
             Subject::VisitKinds => visit_kind::sections(title(), choices_of_visit_kind(client).await?),
+            Subject::EmergencyPlans => emergency_plan::sections(title(), form, PlanChoices::read(client, form).await?),
             Subject::Roles => {
                 let allows = Field::at("/allows", Checks).choices("permission-", Verb::ALL.map(|verb| Choice::of(verb.as_str())));
                 vec![("main", vec![title(), allows, Field::at("/sites", Checks).choices("", sites(client).await?)])]
@@ -109,6 +112,7 @@ pub fn defaults(subject: Subject, example: &str) -> Value {
         (Subject::Policies, _) => json!({ "mode": "monitor", "require": {} }),
         (Subject::Printers, _) => json!({ "width_mm": 101.6, "length_mm": 50.8 }),
         (Subject::Monitors, _) => json!({ "for": "PT10M", "keep": { "days": 730 } }),
+        (Subject::EmergencyPlans, _) => emergency_plan::defaults(),
         (Subject::Webhooks, _) => json!({ "authentication": { "scheme": "bearer" } }),
         (Subject::SingleSignOn, _) => json!({ "enabled": true }),
         (Subject::Backups, _) => json!({ "enabled": true, "at": "02:00", "keep": 7 }),
@@ -324,7 +328,7 @@ async fn roles_of_groups(client: &Client) -> Result<Field, ApiRefusal> {
     Ok(Field::table("/roles", vec![Field::at("/group", Text), Field::at("/role", Select).choices("role", choices.map(Choice::of))]))
 }
 
-async fn sites(client: &Client) -> Result<Vec<Choice>, ApiRefusal> {
+pub async fn sites(client: &Client) -> Result<Vec<Choice>, ApiRefusal> {
     let sites = client.me().await?.sites.into_iter().map(|site| {
         let title = site.title.filter(|title| !title.is_empty()).unwrap_or_else(|| site.name.to_string());
         Choice::titled(site.name.to_string(), title)

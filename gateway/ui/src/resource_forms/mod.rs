@@ -5,10 +5,13 @@
 //! ```
 
 mod draft;
+mod emergency_plan;
 mod field;
 mod layout;
 mod login;
 mod monitor;
+mod plan_choices;
+mod plan_preview;
 mod register;
 mod subject;
 mod visit_kind;
@@ -29,6 +32,7 @@ use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use spalla_api::PageQuery;
 use spalla_api::access::areas::{ConfirmAreaRule, ListAreas};
+use spalla_api::access::change_over::ShowChangeOver;
 use spalla_api::people::single_sign_on::StartSignOn;
 use spalla_api::resources::policies::ListPolicies;
 use spalla_api::systems::service_clients::{ChangeServiceClientLogin, ListServiceClients};
@@ -96,10 +100,13 @@ async fn list(subject: Subject, client: Client) -> Result<Response, PageError> {
     let areas =
         if matches!(subject, Subject::Areas) { client.all(|after| ListAreas { query: query(after) }).await?.data } else { Vec::new() };
     let unconfirmed: Vec<String> = areas.into_iter().filter(|area| area.awaits_confirmation).map(|area| area.name).collect();
-    let values = json!({
+    let mut values = json!({
         "subject": subject, "list": subject.address(), "rows": rows, "doors": doors, "permission": subject.permission(),
         "unconfirmed": unconfirmed,
     });
+    if subject == Subject::EmergencyPlans {
+        values["change_over"] = json!(client.call_optional(ShowChangeOver {}).await.ok().map(|found| found.data));
+    }
     client.page("pages/resources.html", values).await
 }
 

@@ -1,7 +1,7 @@
 //! What can be changed with a form: its kind of resource, its addresses, and how its document differs from what the form shows.
 
 use super::field::set;
-use super::{monitor, register, visit_kind};
+use super::{emergency_plan, monitor, register, visit_kind};
 use crate::segment;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -18,6 +18,7 @@ pub enum Subject {
     Monitors,
     Registers,
     VisitKinds,
+    EmergencyPlans,
     Roles,
     Policies,
     Webhooks,
@@ -29,13 +30,14 @@ pub enum Subject {
 
 impl Subject {
     /// Those with a list under `/settings`.
-    pub const LISTED: [Self; 10] = [
+    pub const LISTED: [Self; 11] = [
         Self::Areas,
         Self::Rooms,
         Self::Parking,
         Self::Printers,
         Self::Registers,
         Self::VisitKinds,
+        Self::EmergencyPlans,
         Self::Roles,
         Self::Policies,
         Self::Webhooks,
@@ -50,6 +52,7 @@ impl Subject {
             Self::Monitors => "monitor",
             Self::Registers => "register",
             Self::VisitKinds => "visit-kind",
+            Self::EmergencyPlans => "emergency-plan",
             Self::Roles => "role",
             Self::Policies => "policy",
             Self::Webhooks => "webhook",
@@ -63,7 +66,7 @@ impl Subject {
     pub fn permission(self) -> Verb {
         match self {
             Self::Areas | Self::Rooms | Self::Parking | Self::Printers | Self::Monitors => Verb::Devices,
-            Self::Registers | Self::VisitKinds => Verb::Flows,
+            Self::Registers | Self::VisitKinds | Self::EmergencyPlans => Verb::Flows,
             Self::Roles | Self::Policies => Verb::People,
             Self::Webhooks | Self::Clients | Self::Connections => Verb::Connections,
             Self::SingleSignOn | Self::Backups => Verb::Mesh,
@@ -126,6 +129,7 @@ impl Subject {
             Self::Monitors => monitor::unfold(&mut form),
             Self::Registers => register::unfold(&mut form),
             Self::VisitKinds => visit_kind::unfold(&mut form),
+            Self::EmergencyPlans => emergency_plan::unfold(&mut form),
             _ => {}
         }
         if matches!(self, Self::Connections | Self::SingleSignOn) {
@@ -158,6 +162,7 @@ impl Subject {
             Self::Monitors => monitor::fold(&mut form),
             Self::Registers => register::fold(&mut form),
             Self::VisitKinds => visit_kind::fold(&mut form),
+            Self::EmergencyPlans => emergency_plan::fold(&mut form),
             _ => {}
         }
         if let Some(rows) = form["roles"].as_array() {

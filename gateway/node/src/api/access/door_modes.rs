@@ -27,10 +27,15 @@ async fn show(app: App, ShowDoorModes { site, query }: ShowDoorModes) -> Result<
     let site = SiteId::new(site);
     let group = app.loaded_group(&GroupId::of_site(&site))?;
     let freshness = app.site_freshness(&group);
-    let (modes, all) = {
+    let (modes, mut all) = {
         let state = group.state().read();
         (site_modes(&state, &site, freshness.stale), summary::doors(&state, &site).collect::<Vec<_>>())
     };
+    let fire = FireReadiness::of(&app.group.state().read(), &site);
+    let spared = fire.spared_doors(&app.group.state().read(), &site);
+    for door in all.iter_mut().filter(|door| door.fire_cover != Cover::Wiring && spared.contains(&door.id)) {
+        door.fire_cover = Cover::None;
+    }
     let (uncovered_in_lockdown, uncovered_titles) = count_and_name(&all, |door| door.lockdown_cover == Cover::None);
     let (offline, offline_titles) = count_and_name(&all, |door| door.is_offline && door.lockdown_cover != Cover::None);
     let uncovered_in_fire = all.iter().filter(|door| door.fire_cover == Cover::None).count();
@@ -39,7 +44,6 @@ async fn show(app: App, ShowDoorModes { site, query }: ShowDoorModes) -> Result<
     let selected: Vec<(String, &DoorSummary)> = selected.map(|door| (door.id.to_string(), door)).collect();
     let total = selected.len();
     let (doors, next) = pagination::cut(selected, query.after.as_deref(), pagination::limit(query.limit))?;
-    let fire = FireReadiness::of(&app.group.state().read(), &site);
     let doors = doors.into_iter().map(row).collect();
     let Outlook { staying_shut, losing_holds } = controller_holds::outlook(&group.state().read(), &site);
     let data = DoorModeList {
@@ -49,7 +53,7 @@ async fn show(app: App, ShowDoorModes { site, query }: ShowDoorModes) -> Result<
         offline,
         offline_titles,
         uncovered_in_fire,
-        lacks_fire_flow: !fire.has_flow,
+        lacks_fire_flow: !fire.has_release,
         lacks_fire_panel: !fire.has_panel,
         fire_flow_gap: fire.gap,
         staying_shut,

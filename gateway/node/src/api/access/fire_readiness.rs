@@ -7,6 +7,8 @@ use spalla_engine::state::precedence::EVACUATION_COMMAND;
 use spalla_shared::device::DoorModeName;
 use spalla_shared::flow::plan::{Call, Plan, RunWorkflow, Schedule, Scope, Task, TaskKind, Template};
 use spalla_shared::id::{DeviceId, SiteId};
+use spalla_shared::resource::EmergencyPlan;
+use spalla_shared::resource::emergency_plan::{DoorAction, Trigger};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -15,16 +17,18 @@ const FIRE_EVENT: &str = "spalla.device.fire-confirmed";
 pub(crate) struct FireReadiness {
     /// A device of the site can confirm a fire.
     pub has_panel: bool,
-    /// A life-safety flow that is switched on at the site starts with such a fire and holds doors open, or starts with another event
-    /// and calls `access.release`.
-    pub has_flow: bool,
+    /// An event of a device starts an emergency plan for a fire there. Or a life-safety flow that is switched on at the site starts with
+    /// such a fire and holds doors open, or starts with another event and calls `access.release`.
+    pub has_release: bool,
     pub gap: Option<FireFlowGap>,
+    /// The plans, if no flow releases the building besides them.
+    only_plans: Vec<Arc<EmergencyPlan>>,
 }
 
 impl FireReadiness {
     pub fn of(mesh: &State, site: &SiteId) -> Self {
         let panels: Vec<&DeviceId> =
-            mesh.devices_at(site).filter(|one| mesh.can_report(&one.device, "fire-confirmed")).map(|one| &one.device.id).collect();
+            mesh.devices_at(site).filter(|one| mesh.can_report(&one.device, EmergencyPlan::FIRE_EVENT)).map(|one| &one.device.id).collect();
         let has_panel = !panels.is_empty();
         let is_on = |plan: &&Plan| plan.life_safety && plan.runs_at(site) && mesh.is_switched_on(&plan.key, Some(site));
         let commands = release_commands(mesh, site);
@@ -34,15 +38,39 @@ impl FireReadiness {
         let has_flow = flows.iter().any(|plan| !has_panel || panels.iter().any(|panel| hears(plan, panel)));
         let can_be_cut_off = mesh.sites_with_started_gateway().into_iter().any(|other| other != site);
         let local: Vec<&Plan> = flows.iter().copied().filter(|plan| plan.scope == Scope::Site || !can_be_cut_off).collect();
-        let gap = if flows.iter().any(|plan| is_outdated(plan)) && !flows.iter().any(|plan| releases_building(plan)) {
+        let can_start = |plan: &&Arc<EmergencyPlan>| plan.fire && (has_panel || !plan.started_by.is_empty());
+        let plans: Vec<Arc<EmergencyPlan>> = mesh.plans_at(site).into_iter().filter(can_start).cloned().collect();
+        let is_heard =
+            |panel: &&DeviceId| plans.iter().any(|plan| takes_each_zone(plan, panel)) || local.iter().any(|plan| hears(plan, panel));
+        let is_outdated = flows.iter().any(|plan| is_outdated(plan)) && !flows.iter().any(|plan| releases_building(plan));
+        let gap = if plans.is_empty() && is_outdated {
             Some(FireFlowGap::Outdated)
-        } else if local.is_empty() {
+        } else if plans.is_empty() && local.is_empty() {
             has_flow.then_some(FireFlowGap::NeedsMesh)
         } else {
-            panels.iter().any(|panel| !local.iter().any(|plan| hears(plan, panel))).then_some(FireFlowGap::OtherPanels)
+            (!panels.iter().all(is_heard)).then_some(FireFlowGap::OtherPanels)
         };
-        Self { has_panel, has_flow, gap }
+        let has_release = has_flow || !plans.is_empty();
+        Self { has_panel, has_release, gap, only_plans: if has_flow { Vec::new() } else { plans } }
     }
+
+    /// The doors that every plan for a fire leaves as they are.
+    pub fn spared_doors(&self, mesh: &State, site: &SiteId) -> BTreeSet<DeviceId> {
+        let spared_by = |plan: &Arc<EmergencyPlan>| -> BTreeSet<DeviceId> {
+            mesh.preview_plan(plan, site)
+                .into_iter()
+                .filter(|(_, action)| *action != DoorAction::Release)
+                .map(|(door, _)| door.id)
+                .collect()
+        };
+        self.only_plans.iter().map(spared_by).reduce(|left, right| &left & &right).unwrap_or_default()
+    }
+}
+
+/// A plan that names only some zones of a panel leaves its other fires to no one.
+fn takes_each_zone(plan: &EmergencyPlan, panel: &DeviceId) -> bool {
+    let names_it = |trigger: &Trigger| trigger.device == *panel && *trigger.event == *EmergencyPlan::FIRE_EVENT && trigger.zone.is_none();
+    plan.takes_every_fire(&panel.site()) || plan.started_by.iter().any(names_it)
 }
 
 fn opens_in_fire(plan: &Plan, opens_for_panel: bool) -> bool {

@@ -3,6 +3,7 @@
 pub mod areas;
 pub mod badges;
 pub mod blocks;
+mod change_over;
 pub mod credentials;
 pub mod door_control;
 pub mod door_modes;
@@ -28,6 +29,7 @@ pub fn routes() -> Routes {
     areas::routes()
         .merge(badges::routes())
         .merge(blocks::routes())
+        .merge(change_over::routes())
         .merge(credentials::routes())
         .merge(door_control::routes())
         .merge(door_modes::routes())

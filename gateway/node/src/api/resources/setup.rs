@@ -52,6 +52,7 @@ fn building(state: &State, site: &SiteId) -> BuildingProgress {
     let declared = state.declared_site(site.as_str());
     let has_settings = [Some(site), None].into_iter().any(|site| state.settings_declared_for(VISITOR_FLOW, site).is_some());
     let fire = FireReadiness::of(state, site);
+    let fire_plan = state.plan_at(site, "fire");
     let mut devices = state.devices_at(site);
     BuildingProgress {
         name: site.to_string(),
@@ -60,7 +61,9 @@ fn building(state: &State, site: &SiteId) -> BuildingProgress {
         address: declared.map(|site| site.address_lines().collect::<Vec<_>>().join("\n")).unwrap_or_default(),
         has_doors: devices.any(|known| state.is_door(&known.device)),
         has_fire_panel: fire.has_panel,
-        has_fire_release: fire.has_flow,
+        has_fire_release: fire.has_release,
+        fire_plan: fire_plan.map(|plan| plan.name.to_string()),
+        muster_point: fire_plan.and_then(|plan| plan.roll_call.as_ref()?.muster_point.as_deref()).map(str::to_owned),
         fire_flow_gap: fire.gap,
         has_gateway: state.started_gateways_at(site).next().is_some(),
         receives_visitors: has_settings && state.current_flow(VISITOR_FLOW).is_some_and(|flow| state.is_switched_on(flow, Some(site))),

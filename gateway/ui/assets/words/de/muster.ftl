@@ -51,7 +51,7 @@ all-clear-too-few = { $count ->
     [one] Nur eine Person hat die Rolle der Einsatzleitung und gibt die Entwarnung daher allein.
    *[other] Nur { $count } Personen haben die Rolle der Einsatzleitung; ihre Stimmen genügen daher.
 } Geben Sie die Rolle weiteren Personen, oder senken Sie diese Zahl.
-cover-fire-no-panel = In diesem Gebäude meldet keine Brandmeldezentrale an Spalla, deshalb gibt ein Brand hier keine Tür frei. Fügen Sie die Zentrale unter Geräte hinzu, und schalten Sie den Ablauf für den Brandfall ein.
+cover-fire-no-panel = In diesem Gebäude meldet keine Brandmeldezentrale an Spalla, deshalb gibt ein Brand hier keine Tür frei. Fügen Sie sie in der Einrichtung unter „Türen im Brandfall“ hinzu.
 
 # A warden’s message, and the page behind its link
 muster-message-all = Nachricht an alle

@@ -72,11 +72,11 @@ problem-site-flows-stopped = { $count ->
 }
 problem-site-flows-stopped-step = Beheben Sie die Ursache; wiederholen oder überspringen Sie dann den Schritt.
 problem-fire-release-off = Die Brandfreigabe in { $place } ist ausgeschaltet
-problem-fire-release-off-step = Türen können bei einem Brand geschlossen bleiben. Schalten Sie den fertigen Ablauf für die Freigabe dort ein.
+problem-fire-release-off-step = Türen können bei einem Brand geschlossen bleiben. Geben Sie dem Gebäude einen Notfallplan für den Brandfall.
 problem-fire-release-outdated = Der Ablauf für einen Brand in { $place } ist veraltet
-problem-fire-release-outdated-step = Türen können geschlossen bleiben. Aktualisieren Sie den fertigen Ablauf für die Freigabe, und schalten Sie ihn ein.
+problem-fire-release-outdated-step = Türen können geschlossen bleiben. Wechseln Sie zu Notfallplänen.
 problem-fire-panel-ignored = Die Brandfreigabe in { $place } übergeht eine Brandmeldezentrale
-problem-fire-panel-ignored-step = Türen können geschlossen bleiben. Wählen Sie in den Einstellungen der Abläufe für einen Brand alle Zentralen oder keine.
+problem-fire-panel-ignored-step = Türen können geschlossen bleiben. Geben Sie dem Gebäude einen Notfallplan für den Brandfall, der kein eigenes Gerät nennt und so für jeden übrigen Brand gilt.
 problem-fire-panel-unseen = Die Brandmeldezentrale { $panel } in { $place } war noch nie verbunden
 problem-fire-panel-unseen-step = Ihre Alarme geben keine Tür frei. Prüfen Sie Verdrahtung, Netzwerk und Anmeldung.
 problem-no-list = Die Probleme von { $place } sind nicht bekannt
@@ -132,6 +132,8 @@ problem-not-listed-step = Es startet gerade oder hat eine ältere Version. Aktua
 # What is declared
 problem-newer-flow = Für den fertigen Ablauf { $subject } gibt es eine neuere Fassung
 problem-newer-flow-step = Sehen Sie sich den Unterschied an. Verwenden Sie dann Version { $new }, oder behalten Sie Version { $old }.
+problem-emergency-flows = Notfallpläne können Ihre Abläufe für Brand und Abriegelung ersetzen
+problem-emergency-flows-step = Sehen Sie sich die Unterschiede an. Wechseln Sie dann zu Plänen, oder behalten Sie die Abläufe.
 problem-newer-profile = Für den Gerätetyp { $subject } gibt es eine neuere Fassung
 problem-newer-profile-step = Sehen Sie sich den Unterschied an. Verwenden Sie dann Version { $new }, oder behalten Sie Version { $old }.
 problem-newer-connector = Für den Konnektor { $subject } gibt es eine neuere Fassung

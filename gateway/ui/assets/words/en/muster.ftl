@@ -51,7 +51,7 @@ all-clear-too-few = { $count ->
     [one] Only one person has the role of the fire chiefs, so that person gives the all-clear alone.
    *[other] Only { $count } people have the role of the fire chiefs, so their votes are enough.
 } Give the role to more people, or lower this number.
-cover-fire-no-panel = This building has no fire alarm panel that reports to Spalla, so a fire here releases no door. Add the panel under Devices, and switch on “Open the doors of a building on fire”.
+cover-fire-no-panel = This building has no fire alarm panel that reports to Spalla, so a fire here releases no door. Add it under Set-up, “Doors in a fire”.
 
 # A warden’s message, and the page behind its link
 muster-message-all = Message everybody

@@ -72,11 +72,11 @@ problem-site-flows-stopped = { $count ->
 }
 problem-site-flows-stopped-step = Repair the cause, then repeat or skip the step.
 problem-fire-release-off = The fire release at { $place } is off
-problem-fire-release-off-step = Doors can stay shut in a fire. Under Ready flows, switch “Open the doors of a building on fire” on for it.
+problem-fire-release-off-step = Doors can stay shut in a fire. Give the building an emergency plan for a fire.
 problem-fire-release-outdated = The flow for a fire at { $place } is outdated
-problem-fire-release-outdated-step = Doors can stay shut. Under Ready flows, update “Open the doors of a building on fire” and switch it on.
+problem-fire-release-outdated-step = Doors can stay shut. Change to emergency plans.
 problem-fire-panel-ignored = The fire release at { $place } ignores a fire alarm panel
-problem-fire-panel-ignored-step = Doors can stay shut. Under Ready flows, choose all panels or none in the settings of the flows for a fire.
+problem-fire-panel-ignored-step = Doors can stay shut. Give the building an emergency plan for a fire that names no device of its own, so that it takes every other fire.
 problem-fire-panel-unseen = The fire alarm panel { $panel } at { $place } has never connected
 problem-fire-panel-unseen-step = Its alarms release no door. Check its wiring, its network and its login.
 problem-no-list = The problems of { $place } are not known
@@ -132,6 +132,8 @@ problem-not-listed-step = It is starting, or runs an older release. Upgrade it.
 # What is declared
 problem-newer-flow = The ready flow { $subject } has a newer version
 problem-newer-flow-step = Look at the difference. Then use version { $new }, or keep version { $old }.
+problem-emergency-flows = Emergency plans can replace your flows for a fire and a lockdown
+problem-emergency-flows-step = Look at the differences. Then change to plans, or keep the flows.
 problem-newer-profile = The device type { $subject } has a newer version
 problem-newer-profile-step = Look at the difference. Then use version { $new }, or keep version { $old }.
 problem-newer-connector = The connector { $subject } has a newer version

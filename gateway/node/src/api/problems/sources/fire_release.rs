@@ -10,10 +10,10 @@ use spalla_shared::verb::Verb;
 
 /// Long enough to set up a building, or to change a flow.
 const PATIENCE_S: u32 = 900;
-const LIBRARY: &str = "/flows/library?site={site}";
-const RELEASE_OFF: ProblemKind = ProblemKind::serious("fire-release-off", Verb::Flows, LIBRARY, PATIENCE_S);
-const RELEASE_OUTDATED: ProblemKind = ProblemKind::serious("fire-release-outdated", Verb::Flows, LIBRARY, PATIENCE_S);
-const PANEL_IGNORED: ProblemKind = ProblemKind::serious("fire-panel-ignored", Verb::Flows, LIBRARY, PATIENCE_S);
+const PLANS: &str = "/settings/emergency-plans";
+const RELEASE_OFF: ProblemKind = ProblemKind::serious("fire-release-off", Verb::Flows, PLANS, PATIENCE_S);
+const RELEASE_OUTDATED: ProblemKind = ProblemKind::serious("fire-release-outdated", Verb::Flows, PLANS, PATIENCE_S);
+const PANEL_IGNORED: ProblemKind = ProblemKind::serious("fire-panel-ignored", Verb::Flows, PLANS, PATIENCE_S);
 const PANEL_UNSEEN: ProblemKind = ProblemKind::serious("fire-panel-unseen", Verb::Devices, "/devices/{subject}", PATIENCE_S);
 
 pub const SOURCE: Source = Source { kinds: &[RELEASE_OFF, RELEASE_OUTDATED, PANEL_IGNORED, PANEL_UNSEEN], find: Find::InMesh(find) };
@@ -40,8 +40,8 @@ fn find_at(mesh: &State, site: &SiteId) -> Vec<Problem> {
     match fire.gap {
         Some(FireFlowGap::OtherPanels) => problems.push(PANEL_IGNORED.at(site)),
         Some(FireFlowGap::Outdated) => problems.push(RELEASE_OUTDATED.at(site)),
-        // Without a panel, only wiring can release the doors, and no flow is missing.
-        None if fire.has_flow || !fire.has_panel => {}
+        // Without a panel, only wiring can release the doors, and no plan is missing.
+        None if fire.has_release || !fire.has_panel => {}
         Some(FireFlowGap::NeedsMesh) | None => problems.push(RELEASE_OFF.at(site)),
     }
     problems

@@ -1,8 +1,9 @@
-//! The library has a newer version of a flow, profile or connector that the mesh uses, and no one has decided about it.
+//! The library has a newer version of a flow, profile or connector that the mesh uses, or emergency plans in place of its flows, and no one
+//! has decided about it.
 
 use crate::api::problems::source::{Find, Source, Survey};
 use spalla_engine::State;
-use spalla_library::{Item, Kind};
+use spalla_library::{ChangeOver, Item, Kind};
 use spalla_shared::health::{Problem, ProblemKind};
 use spalla_shared::verb::Verb;
 
@@ -10,16 +11,22 @@ const PAGE: &str = "/flows/library";
 const FLOW: ProblemKind = ProblemKind::warning("newer-flow", Verb::Flows, PAGE);
 const PROFILE: ProblemKind = ProblemKind::warning("newer-profile", Verb::Devices, PAGE);
 const CONNECTOR: ProblemKind = ProblemKind::warning("newer-connector", Verb::Connections, PAGE);
+const PLANS: ProblemKind = ProblemKind::warning("emergency-flows", Verb::Flows, "/settings/emergency-plans/change-over");
 
-pub const SOURCE: Source = Source { kinds: &[FLOW, PROFILE, CONNECTOR], find: Find::InMesh(find) };
+pub const SOURCE: Source = Source { kinds: &[FLOW, PROFILE, CONNECTOR, PLANS], find: Find::InMesh(find) };
 
 fn find(survey: &Survey) -> Vec<Problem> {
     find_undecided(&survey.app.group.state().read())
 }
 
 fn find_undecided(mesh: &State) -> Vec<Problem> {
-    let mut found = Vec::new();
+    let offers_plans = mesh.rules().has_emergency_plans() && ChangeOver::is_due(mesh) && !ChangeOver::is_declined(mesh);
+    let mut found = Vec::from_iter(offers_plans.then(|| PLANS.of_mesh()));
     for item in spalla_library::items() {
+        // The change to plans is the one decision about these.
+        if item.is_retired(mesh) || (offers_plans && item.is_replaced_by_plans()) {
+            continue;
+        }
         let Some(deployed) = item.deployed_version(mesh) else { continue };
         if item.is_newer(mesh) && !item.is_declined(mesh) {
             found.push(describe(item).with("old", deployed).with("new", item.version()));
