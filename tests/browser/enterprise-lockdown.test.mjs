@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
 import { Company, PHONE } from "./company/company.mjs";
 import { connectControlPlane } from "./company/control-plane.mjs";
-import { decide, giveAllClear, switchOn } from "./company/emergency.mjs";
+import { decide, giveAllClear } from "./company/emergency.mjs";
 import { savePlan, setUpFire } from "./company/plans.mjs";
 import { until } from "./demo.mjs";
 
@@ -121,8 +121,9 @@ test("a lockdown that a guard has ended is not shown as locked, and a building t
 });
 
 test("buildings that are evacuated with another one say so, and one that is cut off says that its fire has sent no message", async () => {
-  await switchOn(company, "evacuation", { approvals: "1" });
-  await company.command("flow", "settings", "spalla/evacuation", "--site", "tower", "--set", "buildings=works,depot");
+  const withTower = { "trigger.0": "tower/panel fire-confirmed" };
+  await savePlan(company.operator, withTower, "works/fire");
+  await savePlan(company.operator, { title: "Fire", site: "depot", fire: true, ...withTower, rest: ["release"], has_roll_call: true, role: "guard" });
   await company.devices["works/panel"].event("fire-confirmed", { id: "cut off" });
   await wendy.open("/muster/works");
   await wendy.shows("No evacuation message is known to have reached anybody. Warn the people in person.");
@@ -137,7 +138,8 @@ test("buildings that are evacuated with another one say so, and one that is cut 
   await gus.open("/");
   await gus.locator(".situation tr:has(.lucide-flame)", { hasText: "depot" }).waitFor();
   await gus.save("evacuation");
-  await giveAllClear(gus, "All clear for re-entry?");
+  await giveAllClear(gus, "All clear in The Tower?");
+  await giveAllClear(await company.logIn("depot", "dan"), "All clear in depot?");
   await until("no building is evacuated", async () => (await gus.open("/doors"), (await gus.locator(".situation tr:has(.lucide-flame)", { hasText: /depot|Tower/ }).count()) === 0));
   await until("the title of the tab is calm again", async () => !(await dan.title()).includes("⚠"));
   assert.equal(await dan.evaluate(() => window.tones), 1);
@@ -151,7 +153,7 @@ test("an evacuated building keeps its doors released while it is cut off, until 
   await until("the door is released", async () => (await dora.reload(), (await dora.innerText("main")).includes("Release confirmed")), TIME);
   company.cut("depot");
   await dora.open("/my-work");
-  const question = "depot is cut off, so the all-clear of the evacuation cannot arrive.";
+  const question = "all clear in depot?";
   await until("the guards are asked", async () => (await dora.reload(), (await dora.innerText("main")).includes(question)), TIME);
   await dora.click(".emergency-bar");
   assert.match(await dora.innerText("#emergency"), /^FIRE · depot/);

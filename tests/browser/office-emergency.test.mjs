@@ -128,7 +128,7 @@ test("a fire drill releases the doors, reaches staff and guests, and names who w
   await until("all are safe", async () => (await gwen.reload(), (await gwen.innerText(".counts a[data-show='safe'] strong")) === "3"));
   await hold(gwen, gwen.getByRole("button", { name: "Finish the roll call" }));
   await until("its report is offered", async () => (await gwen.reload(), gwen.getByRole("link", { name: "CSV file" }).isVisible()));
-  assert.doesNotMatch(await giveAllClear(gwen, "All clear for re-entry?"), /Not seen/, "all were safe");
+  assert.doesNotMatch(await giveAllClear(gwen, "All clear in SoHo studio?"), /Not seen/, "all were safe");
   await until("the release has ended", async () => (await nina.reload(), (await nina.innerText("#emergency")) === ""));
   await tablet.locator("#code").waitFor();
   await office.operator.open("/audit");

@@ -18,6 +18,8 @@ const MARGIN = 20;
 
 // emergency-screens.test.mjs takes these.
 const OF_EMERGENCIES = ["fire-employee.png", "fire-guard.png", "fire-warden.png", "start-emergency.png"];
+// hospital-emergency.test.mjs takes this one.
+const OF_PLAN = "emergency-plan.png";
 
 // Each opens its page, and returns the element with which the picture ends.
 const PICTURES = {
@@ -73,5 +75,5 @@ for (const [name, open] of Object.entries(PICTURES)) {
 
 test("the manual has these pictures and no others", () => {
   const found = readdirSync(new URL("..", IMAGES), { recursive: true }).filter((file) => file.endsWith(".png"));
-  assert.deepEqual(found.sort(), [...Object.keys(PICTURES), ...OF_EMERGENCIES].map((name) => `images/${name}`).sort());
+  assert.deepEqual(found.sort(), [...Object.keys(PICTURES), ...OF_EMERGENCIES, OF_PLAN].map((name) => `images/${name}`).sort());
 });
