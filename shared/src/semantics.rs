@@ -93,6 +93,8 @@ pub const SITE_FIRST: u32 = 4;
 pub const FIELDS: u32 = 4;
 /// Monitors, with the commands `ReportReadings` and `SealReadings`.
 pub const MONITORS: u32 = 4;
+/// The command `ChangeReach`: people choose their channels, and have devices for push messages.
+pub const CHANNELS: u32 = 4;
 /// The command `DeclineVersion`.
 pub const DECLINED_VERSIONS: u32 = 4;
 /// Due times, escalation, rounds, answered checks and fields of work items; teams on duty; links for people without an account.
@@ -295,6 +297,10 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("profile", "reported_as", 3),
     ("profile", "scale", 3),
     ("profile", "stores_events", 4),
+    ("profile", "choices", 4),
+    ("profile", "for_parameters", 4),
+    ("profile", "holds_while", 4),
+    ("profile", "read_by", 4),
     ("profile", "table", 3),
     ("profile", "table=*", 3),
     ("profile", "timer_unit_ms", 3),

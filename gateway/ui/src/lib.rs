@@ -19,6 +19,7 @@ mod badges;
 mod blocks;
 mod browser_security;
 mod buildings;
+mod change_over;
 pub mod client;
 mod concurrent_edits;
 mod connections;
@@ -34,6 +35,8 @@ mod devices;
 mod door_assistant;
 mod door_modes;
 mod doors;
+mod emergencies;
+mod emergency_list;
 #[cfg(test)]
 mod enter_tests;
 mod erasure;
@@ -55,11 +58,13 @@ mod library;
 mod lockdown;
 mod machine_login;
 mod mail;
+mod message_words;
 mod monitors;
 mod muster;
 mod muster_links;
 mod muster_reports;
 mod organisation;
+mod own_channels;
 mod passkeys;
 mod people;
 mod people_import;
@@ -117,6 +122,10 @@ pub const LETTERS: Letters = Letters {
     login: translations::login_letter,
     work: work_mail::write,
     problem: problems::write,
+    emergency: message_words::emergency,
+    choices: message_words::choices,
+    roll_call: message_words::roll_call,
+    test: message_words::test,
 };
 
 #[derive(Clone)]
@@ -144,6 +153,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(audit::routes())
         .merge(badges::routes())
         .merge(buildings::routes())
+        .merge(change_over::routes())
         .merge(connections::routes())
         .merge(deletion::routes())
         .merge(desk_equipment::routes())
@@ -152,6 +162,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(door_assistant::routes())
         .merge(door_modes::routes())
         .merge(doors::routes())
+        .merge(emergencies::routes())
         .merge(lockdown::routes())
         .merge(erasure::routes())
         .merge(floors::routes())
@@ -170,6 +181,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(registers::routes())
         .merge(reports::routes())
         .merge(organisation::routes())
+        .merge(own_channels::routes())
         .merge(passkeys::routes())
         .merge(people::routes())
         .merge(people_import::routes())
@@ -210,7 +222,10 @@ async fn home(client: Client) -> Result<Response, PageError> {
     let may = |verb: Verb| me.permissions.contains(&verb) || me.limited_permissions.contains(&verb);
     let may_mark = may(Verb::View) && may(Verb::Muster);
     let has_work = me.open_work_items != Some(0);
-    // Guards and operators are needed at their own pages, whose banner leads to the roll call.
+    if let Some(post) = emergencies::post_of(&me) {
+        return Ok(Redirect::to(&post).into_response());
+    }
+    // Wardens begin at the siren, which can sound before a panel confirms the fire.
     if may_mark
         && !may(Verb::Open)
         && !may(Verb::Mesh)

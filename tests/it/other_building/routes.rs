@@ -67,6 +67,7 @@ pub const FILTERED: &[(&str, &str)] = &[
     ("ListPassages", "/access/passages"),
     ("ListAreas", "/areas"),
     ("ListEmergencies", "/emergencies"),
+    ("ListRollCalls", "/muster"),
     ("ShowArea", "/areas/gates"),
     ("ListPools", "/pools"),
     ("ShowPool", "/pools/lockers"),
@@ -162,6 +163,7 @@ pub const REFUSED: &[(&str, &str)] = &[
     ("DeleteResource", "/resources/device/plant%2Fspare"),
     ("DeployLibraryItem", "/library/spalla%2Falarm/deploy {}"),
     ("KeepLibraryItem", "/library/spalla%2Falarm/keep"),
+    ("MakeChangeOver", "/emergency-plans/change-over {}"),
     ("ReloadListeners", "/listeners/reload"),
 ];
 
@@ -173,7 +175,7 @@ pub const DECLARED: &str = "
     DownloadBackup ChangeCertificates RotateSecrets InviteGateway RemoveMember TransferLeadership ShareCloudLogin TakeRestartTurn SkipEntry
     SetSiteAddress DemoteMember PreviewPromotion PromoteGateway
     CreateLoginCode SendLoginMail ExportPersonalData ErasePerson RemoveLogin EndSessions ListTokens CreateToken RemoveToken RenewToken
-    PreviewErasure ShowPersonSources ChangePerson ShowSetup ReadPeopleSheet
+    PreviewErasure ShowPersonSources ChangePerson ShowSetup ShowChangeOver DeclineChangeOver ReadPeopleSheet
     ShowHistory PruneHistory ConfirmArchive ChangeOrganisation SetLogo RemoveLogo TestPolicies
     FindLogin ListOperations
     ListConnections ShowConnection CheckConnection RunFeed ConfirmFeedDeletions ShowMail SetMailServer RemoveMailServer SendTestMail
@@ -191,13 +193,15 @@ pub const SHARED: &str = "
     ListRequestForms ListRequests SuggestKioskHosts AddVisitorPhoto ShowVisitorPhoto ReadIdDocument
     CheckInAtKiosk RegisterAtKiosk CheckOutAtKiosk ShowPass ShowGuestVisit SignAsGuest ShowWorkItemLink AnswerWorkItemLink ShowSafeLink AnswerSafeLink CallWebhook CheckWebhookAddress JoinMesh
     ShowLoginWays LogIn StartSignOn FinishSignOn StartPasskeyLogin LogInWithPasskey RequestMachineLogin TakeMachineSession
-    ShowMachineLogin AnswerMachineLogin ListPasskeys StartPasskeyRegistration AddPasskey RemovePasskey ChangePassword";
+    ShowMachineLogin AnswerMachineLogin ListPasskeys StartPasskeyRegistration AddPasskey RemovePasskey ChangePassword
+    ShowOwnChannels ChooseChannels TestOwnChannels StartPushSubscription AddPushDevice RemovePushDevice";
 
 /// All that `approve` and `invite` allow, which nearly everybody has: one's own login, work, requests and guests.
 pub const EVERYBODY: &str = "
     WhoAmI ChangePassword ListPasskeys StartPasskeyRegistration AddPasskey AnswerMachineLogin ListRoles StreamChanges ListRegisters
     ListWorkItems ListPendingChanges ListFlows ListRequestForms ListRequests
-    UploadAttachment ListEmergencies ListEmergencyPlans
+    ListEmergencies ListEmergencyPlans
+    UploadAttachment ShowOwnChannels ChooseChannels TestOwnChannels StartPushSubscription AddPushDevice RemovePushDevice
     CreateVisit PreviewVisitList ListVisits ListVisitBuildings";
 
 /// Ends the streams.
@@ -208,4 +212,4 @@ pub const PAGES: &str = "
     /buildings /doors /doors?site=plant /doors/plant/gate /doors/modes?site=plant /alarms /alarms?site=plant /muster /muster/plant /floors/plant
     /devices /devices/plant/gate /visits /visits/new /visits/INSTANCE /my-work /my-work/ITEM /requests /requests/INSTANCE /flows /flows/instances /flows/instances/INSTANCE
     /flows/instances/ENDED /access /access/passages /access/doors/plant/gate /access/people/anna /people /people/anna /audit /settings /kiosk
-    /doors/lockdown?site=plant /alarms/ALARM?site=plant /blocks";
+    /doors/lockdown?site=plant /alarms/ALARM?site=plant /blocks /emergency";

@@ -4,19 +4,18 @@ use super::muster::NotReachedPerson;
 use crate::Access::{Needs, Public};
 use crate::{Data, Scope, endpoints};
 use serde::{Deserialize, Serialize};
-use spalla_shared::id::SiteId;
 use spalla_shared::verb::Verb;
 use utoipa::ToSchema;
 
 endpoints! {
-    /// Sends an e-mail to everybody on the roll call who is not marked as safe. Returns when the mail server has answered, after 25
-    /// seconds at most.
+    /// Sends a message on all channels to everybody on the roll call who is not marked as safe. Returns when the services have answered,
+    /// after 25 seconds at most.
     SendSafeLinks {
         route: POST "/api/v1/muster/{site}/links",
         path: { site: String },
         body: SafeMessage,
         response: Data<SafeLinksSent>,
-        errors: { 409: "This gateway has no mail server, or a message was sent less than a minute ago" },
+        errors: { 409: "This gateway has no channel to anybody, or a message was sent less than a minute ago" },
         access: Needs(Verb::Muster, Scope::Site),
     }
 
@@ -52,7 +51,7 @@ pub struct SafeMessage {
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct SafeLinksSent {
-    /// People for whom the mail server has accepted it.
+    /// People for whom a channel has accepted it.
     pub reached: usize,
     pub not_reached: Vec<NotReachedPerson>,
 }
@@ -66,17 +65,9 @@ pub struct SafeLinkView {
     pub is_drill: bool,
     /// `open`, `safe`, `needs-help` or `missing`.
     pub state: String,
-}
-
-/// A building that is evacuated or has a fire release, as one person needs it.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-pub struct Fire {
-    pub site: SiteId,
-    pub is_drill: bool,
-    /// As in a link. Null if the person is not on the roll call, or this gateway has no replica of it.
-    pub state: Option<String>,
-    /// The person answers with it at `/api/v1/safe/{token}`.
-    pub token: Option<String>,
+    /// Absent if the building has a roll call without an emergency.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guidance: Option<crate::access::guidance::Guidance>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

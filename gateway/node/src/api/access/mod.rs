@@ -3,13 +3,14 @@
 pub mod areas;
 pub mod badges;
 pub mod blocks;
+mod change_over;
 pub mod credentials;
 pub mod door_control;
 pub mod door_modes;
 pub mod emergencies;
 mod entitlements;
 pub(super) mod fire_readiness;
-pub(super) mod fires;
+pub(super) mod guidance;
 pub mod muster;
 pub mod muster_links;
 mod muster_reports;
@@ -28,6 +29,7 @@ pub fn routes() -> Routes {
     areas::routes()
         .merge(badges::routes())
         .merge(blocks::routes())
+        .merge(change_over::routes())
         .merge(credentials::routes())
         .merge(door_control::routes())
         .merge(door_modes::routes())

@@ -51,11 +51,11 @@ all-clear-too-few = { $count ->
     [one] Nur eine Person hat die Rolle der Einsatzleitung und gibt die Entwarnung daher allein.
    *[other] Nur { $count } Personen haben die Rolle der Einsatzleitung; ihre Stimmen genügen daher.
 } Geben Sie die Rolle weiteren Personen, oder senken Sie diese Zahl.
-cover-fire-no-panel = In diesem Gebäude meldet keine Brandmeldezentrale an Spalla, deshalb gibt ein Brand hier keine Tür frei. Fügen Sie die Zentrale unter Geräte hinzu, und schalten Sie den Ablauf für den Brandfall ein.
+cover-fire-no-panel = In diesem Gebäude meldet keine Brandmeldezentrale an Spalla, deshalb gibt ein Brand hier keine Tür frei. Fügen Sie sie in der Einrichtung unter „Türen im Brandfall“ hinzu.
 
 # A warden’s message, and the page behind its link
 muster-message-all = Nachricht an alle
-muster-links-help = Alle, die noch nicht als sicher eingetragen sind, erhalten eine E-Mail mit ihrem eigenen Link zum Antworten. Die Antworten erscheinen in der Liste.
+muster-links-help = Alle, die noch nicht als sicher eingetragen sind, erhalten eine Nachricht mit ihrem eigenen Link zum Antworten. Die Antworten erscheinen in der Liste.
 muster-links-subject = Betreff
 muster-links-text = Nachricht
 muster-links-default-subject = Sind Sie in Sicherheit? Zählung: { $site }
@@ -65,16 +65,8 @@ muster-links-send = Nachricht senden
 muster-links-sent = Um { $time } wurde { $reached } von { $people } Personen ein Link zum Antworten gesendet.
 muster-links-outcome = An { $reached } von { $people } gesendet. Sie bleiben offen, bis sie antworten oder Sie sie eintragen.
 muster-links-missed = Nicht erreicht: anrufen oder suchen
-muster-links-no-mail = Dieses Gateway kann keine E-Mails senden. Tippen Sie in der Liste auf einen Namen, um anzurufen.
+muster-links-no-mail = Dieses Gateway kann keine Nachrichten senden. Tippen Sie in der Liste auf einen Namen, um anzurufen.
 muster-links-all-safe = Alle auf der Liste sind als sicher eingetragen.
-fire-leave = Feuer. Verlassen Sie sofort { $site }.
-drill-leave = Brandschutzübung. Verlassen Sie sofort { $site }.
-fire-leave-help = Nächster Ausgang, kein Aufzug. Zum Sammelplatz.
-fire-stay-out = Betreten Sie { $site } erst nach der Entwarnung.
-fire-others = { $count ->
-    [one] 1 weiteres Gebäude
-   *[other] { $count } weitere Gebäude
-}
 safe-title = Sind Sie in Sicherheit?
 safe-help = Antworten Sie, sobald Sie an einem sicheren Ort sind. Wenn Sie in Sicherheit sind, wird nicht mehr nach Ihnen gesucht.
 safe-yes = Ich bin in Sicherheit

@@ -51,11 +51,11 @@ all-clear-too-few = { $count ->
     [one] Only one person has the role of the fire chiefs, so that person gives the all-clear alone.
    *[other] Only { $count } people have the role of the fire chiefs, so their votes are enough.
 } Give the role to more people, or lower this number.
-cover-fire-no-panel = This building has no fire alarm panel that reports to Spalla, so a fire here releases no door. Add the panel under Devices, and switch on “Open the doors of a building on fire”.
+cover-fire-no-panel = This building has no fire alarm panel that reports to Spalla, so a fire here releases no door. Add it under Set-up, “Doors in a fire”.
 
 # A warden’s message, and the page behind its link
 muster-message-all = Message everybody
-muster-links-help = Everybody who is not marked as safe gets an e-mail with their own link to answer. Answers appear on the roll call.
+muster-links-help = Everybody who is not marked as safe gets a message with their own link to answer. Answers appear on the roll call.
 muster-links-subject = Subject
 muster-links-text = Message
 muster-links-default-subject = Are you safe? Roll call at { $site }
@@ -65,16 +65,8 @@ muster-links-send = Send the message
 muster-links-sent = At { $time }, { $reached } of { $people } people were sent a link to answer.
 muster-links-outcome = Sent to { $reached } of { $people }. They stay on the list until they answer or you mark them.
 muster-links-missed = Not reached: call them or look for them
-muster-links-no-mail = This gateway cannot send e-mails. Call people by tapping their name on the roll call.
+muster-links-no-mail = This gateway cannot send messages. Call people by tapping their name on the roll call.
 muster-links-all-safe = Everybody on the roll call is marked as safe.
-fire-leave = Fire. Leave { $site } now.
-drill-leave = Fire drill. Leave { $site } now.
-fire-leave-help = Nearest exit, no lift. Go to the muster point.
-fire-stay-out = Do not go into { $site } before the all-clear.
-fire-others = { $count ->
-    [one] 1 more building
-   *[other] { $count } more buildings
-}
 safe-title = Are you safe?
 safe-help = Answer once you are in a safe place. The fire wardens stop looking for you if you are safe.
 safe-yes = I am safe
