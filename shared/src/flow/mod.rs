@@ -31,5 +31,5 @@ pub use compile::expression_part;
 pub use compile::hash;
 pub use connection_calls::check_connection_calls;
 pub use diagnostic::{DIAGNOSTICS_MAX, Diagnostic, Severity, lines};
-pub use lint::{find_button_tag, find_hidden_effects};
+pub use lint::{find_button_tag, find_hidden_effects, find_ignored_answers};
 pub use secret_use::{Host, SecretUse};

@@ -57,6 +57,44 @@ fn warnings_have_an_exact_position() {
 }
 
 #[test]
+fn a_decision_on_which_nothing_depends_is_reported() {
+    let step = |name: &str| match name {
+        "ask" | "again" => "call: human.approval, with: { to: 'role:guard', question: Open? }",
+        "confirm" => "call: human.approval, with: { to: 'role:guard', question: Seen?, choices: [ yes ] }",
+        "other" => "call: human.approval, with: { to: 'role:guard', question: Which?, choices: [ a, b ] }",
+        "kept" => "call: human.approval, with: { to: 'role:guard', question: Open? }, export: { as: . }",
+        "tried" => {
+            "try: [ inner: { call: human.approval, with: { to: 'role:guard', question: Open? } } ], catch: { do: [ x: { wait: PT1S } ] }"
+        }
+        "decide" => "switch: [ no: { when: '.choice == \"reject\"', then: end } ]",
+        "group" => "do: [ stop: { if: '.choice != \"approve\"', set: { outcome: refused }, then: end } ]",
+        "pause" => "wait: PT1M",
+        "quiet" => "call: audit.note, with: { subject: a, text: b }, output: { as: $input }",
+        _ => "call: audit.note, with: { subject: a, text: b }",
+    };
+    // The steps, and how many of their decisions are ignored.
+    for (steps, count) in [
+        ("ask", 0),
+        ("ask act", 1),
+        ("ask quiet", 1),
+        ("ask decide act", 0),
+        ("ask pause quiet decide act", 0),
+        ("ask group act", 0),
+        ("ask act decide", 1),
+        ("ask again decide act", 1),
+        ("ask other act", 2),
+        ("confirm act", 0),
+        ("kept act", 0),
+        ("tried act", 1),
+        ("tried decide act", 0),
+    ] {
+        let tasks: Vec<String> = steps.split(' ').map(|name| format!("  - {name}: {{ {} }}", step(name))).collect();
+        let codes: Vec<String> = warnings(&tasks.join("\n")).into_iter().map(|(.., code)| code).collect();
+        assert_eq!(codes, vec!["ignored-answer"; count], "{steps}");
+    }
+}
+
+#[test]
 fn unused_definitions_are_reported() {
     let text = "do:\n  - a: { wait: PT1S, timeout: short }\ntimeout: long\ndocument: { dsl: '1.0.3', namespace: test, name: sample, version: '1.0.0' }
 use:

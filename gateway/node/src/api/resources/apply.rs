@@ -33,7 +33,7 @@ use spalla_engine::state::pending_change::Change;
 use spalla_engine::state::provenance::{Departure, Source, departures};
 use spalla_engine::version_order;
 use spalla_shared::flow::plan::{FlowKey, Plan};
-use spalla_shared::flow::{Diagnostic, find_button_tag, find_hidden_effects};
+use spalla_shared::flow::{Diagnostic, find_button_tag, find_hidden_effects, find_ignored_answers};
 use spalla_shared::id::{DeviceId, GroupId, RoleName, SiteId};
 use spalla_shared::resource::policy::PolicyMode;
 use spalla_shared::resource::{self, Device, MailServer, Person, Resource, ResourceFile, Site, Variant};
@@ -250,13 +250,16 @@ fn complete_organisation(state: &spalla_engine::State, resources: &mut [Resource
     Ok(is_missing.then(|| format!("no password is stored for the mail server {}; enter it with `spalla mail set --password`", server.host)))
 }
 
-/// The device events and roles that the flows among `resources` name and the mesh will not have, and the effects that they do not state.
+/// The device events and roles that the flows among `resources` name and the mesh will not have, the effects that they do not state,
+/// and the answers that they ignore.
 fn check_flows(state: &spalla_engine::State, resources: &[Resource], plans: &[Plan]) -> Vec<String> {
     let mut names = None;
     let mut findings = Vec::new();
     for plan in plans {
         let names = names.get_or_insert_with(|| DeclaredNames::new(state, resources));
-        for warning in names.check(plan).into_iter().chain(find_hidden_effects(plan)).chain(find_button_tag(plan)) {
+        for warning in
+            names.check(plan).into_iter().chain(find_hidden_effects(plan)).chain(find_button_tag(plan)).chain(find_ignored_answers(plan))
+        {
             findings.push(format!("flow {}: {}; {}", plan.key, warning.message, warning.suggestion.unwrap_or_default()));
         }
     }
