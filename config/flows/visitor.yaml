@@ -299,15 +299,15 @@ do:
                       - courier: { when: .kind == "delivery", then: handOver }
                       - visitor: { then: watchList }
                 - handOver:
-                    try:
-                      - askRecipient:
-                          call: askHost
-                          timeout: { after: '${ "PT\(2 * ($settings.host_minutes // 10))M" }' }
-                          with: { question: '${ $context.name + " has a delivery." }', choices: [ coming, leave-it ] }
-                    catch:
-                      errors: { with: { type: https://serverlessworkflow.io/spec/1.0.0/errors/timeout } }
-                      do:
-                        - noAnswer: { set: { choice: null } }
+                    fork:
+                      compete: true
+                      branches:
+                        - askRecipient: { call: askHost, with: { question: '${ $context.name + " has a delivery." }', choices: [ coming, leave-it ] } }
+                        - nobodyAnswers:
+                            do:
+                              - timeForRecipient: { wait: '${ "PT\($settings.host_minutes // 10)M" }' }
+                              - timeForReception: { wait: '${ "PT\($settings.host_minutes // 10)M" }' }
+                              - noAnswer: { set: { choice: null } }
                 - recordAnswer:
                     call: visit.record
                     with: { step: '${ if .choice == null then "unanswered" else "answered" end }', by: '${ .by }', choice: '${ .choice }', comment: '${ .comment }' }

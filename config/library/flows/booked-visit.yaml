@@ -1,6 +1,8 @@
 # A visit that somebody has booked in the calendar, which is the connection `calendar`. One loop compares the newest booking with the register
 # of visits, acts, and waits at one place, so the order of events does not matter.
 #
+# It runs in the mesh, so that guests are invited while their building is cut off. It has no register: the visit is the record of a booking.
+#
 # Context: `applied` is the time, place and organiser that the visit has got; only what differs from it is written, so corrections stay.
 # `mustAsk`: nothing is entered or moved until reception has answered. `notice`: a task that holds nothing up. `other`: a visit that stands for
 # this booking too, and `shared`: the booking as it was then.
@@ -8,7 +10,7 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: booked-visit
-  version: '2.1.0'
+  version: '3.0.0'
   title: Booked visit, from the calendar to the exit
   summary: Turns a booking in the calendar into an invitation, and orders the room.
   metadata:
@@ -56,8 +58,8 @@ do:
       call: readRegister
       export:
         as: >-
-          $context + (if .own == null then { visit: null, applied: null } else {} end)
-          | . + { isOff: (.isDeleted == true or (.time != .applied.time and (.booking.until | fromdate) <= $task.startedAt.epoch.seconds)) }
+          (.phase | IN("over", "past")) as $isOver | $context + (if .own == null then { visit: null, applied: null } else {} end)
+          | . + { isOff: (.isDeleted == true or (.time != .applied.time and $isOver)) }
   # An organiser from outside cannot choose the time or the room of a pass.
   - compare:
       switch:
@@ -73,7 +75,7 @@ do:
         from: ${ if $context.time == $context.applied.time then null else $context.booking.from end }
         until: ${ if $context.time == $context.applied.time then null else $context.booking.until end }
         room: ${ if $context.place == $context.applied.place then .own.room else $context.room end }
-      if: $context.time != $context.applied.time or (.own.until | fromdate) > $task.startedAt.epoch.seconds
+      if: $context.time != $context.applied.time or .ownGoesOn
       export: { as: '$context | . + { applied: (.applied + { time, place }), notice: null, wasMoved: true }' }
   - moved: { set: { moved: true }, then: findHost }
   - withdraw:
@@ -100,7 +102,7 @@ do:
         - askHrms:
             if: $context.booking.host != null
             call: hrms.findPerson
-            timeout: { after: { minutes: 1 } }
+            timeout: { after: PT1M }
             with: { id: '${ $context.booking.host }' }
       catch:
         do:
@@ -119,13 +121,13 @@ do:
       export:
         as: >-
           $context + if $context.visit != null then {} else
-            { other, shared: ($context.shared // if .other == null then null else $context | [ .time, .place, .organiser ] end),
+            { other, startsEarlier, endsLater, shared: ($context.shared // if .other == null then null else $context | [ .time, .place, .organiser ] end),
               mustAsk: ($context.mustAsk or ($context.isAnswered != true and .other == null and (.needsDecision or .own != null))) } end
           | . + { lacksHost: (.host == null and .organiser != .applied.organiser) }
   - decide:
       switch:
         - endedMeanwhile: { when: $context.visit != null and .own == null, then: findVisit }
-        - overMeanwhile: { when: '$context.time != $context.applied.time and ($context.booking.until | fromdate) <= $task.startedAt.epoch.seconds', then: findVisit }
+        - overMeanwhile: { when: '$context.time != $context.applied.time and (.phase | IN("over", "past"))', then: findVisit }
         - held: { when: $context.mustAsk or $context.lacksHost or $context.other != null, then: planRoom }
         - entered: { when: .own != null, then: completeVisit }
         - incomplete: { when: $context.lacksRoom, then: planRoom }
@@ -139,7 +141,7 @@ do:
       export: { as: '$context + { visit, applied: ($context | { time, place, organiser }) }' }
       then: planRoom
   - completeVisit:
-      if: $context.time != $context.applied.time or (.own.until | fromdate) > $task.startedAt.epoch.seconds
+      if: $context.time != $context.applied.time or .ownGoesOn
       call: visit.change
       with:
         visit: ${ .own.visit }
@@ -153,17 +155,18 @@ do:
       do:
         - readVisit:
             call: readRegister
-            export: { as: '$context + { isAnswered: false, order: (if $context.applied.time != null and .own.room != null then .own | { room, from } else null end) }' }
-        - extended:
-            if: $context.applied.time == null and .own != null and (.own.until | fromdate) > $task.startedAt.epoch.seconds + 60
-            set: { notice: null }
-            export: { as: $context + . }
+            # Questions about a booking without a visit end with the meeting. A notice about a withdrawn one ends when that is extended.
+            export:
+              as: >-
+                $context + { isAnswered: false, order: (if $context.applied.time != null and .own.room != null then .own | { room, from } else null end),
+                  patience: (if $context.visit != null or $context.isOff then "P30D" else .remaining end),
+                  notice: (if $context.applied.time == null and .ownGoesOn then null else $context.notice end) }
         - closeTicket:
             if: $context.ticket != null and $context.order != $context.ordered
             try:
               - closeOrder:
                   call: tickets.close
-                  timeout: { after: { minutes: 1 } }
+                  timeout: { after: PT1M }
                   with: { id: '${ $context.ticket }' }
             catch:
               do:
@@ -174,7 +177,7 @@ do:
                           with:
                             to: ${ "role:" + $settings.reception }
                             template: close-ticket
-                            data: '${ { ticket: $context.ticket, text: ("Please close the ticket " + $context.ticket + " by hand: the visit has changed or is over.") } }'
+                            data: { ticket: '${ $context.ticket }', text: '${ "Please close the ticket \($context.ticket) by hand: the visit has changed or is over." }' }
                     catch: { do: [ notSent: { call: audit.note, with: { subject: '${ $context.ticket }', text: the ticket is still open and reception could not be notified } } ] }
             export: { as: '$context + { ticket: null }' }
         - localStart:
@@ -191,7 +194,7 @@ do:
               - orderRoom:
                   metadata: { spalla/milestone: Room }
                   call: tickets.create
-                  timeout: { after: { minutes: 1 } }
+                  timeout: { after: PT1M }
                   with: { title: '${ "Prepare the room " + $context.roomTitle + " for " + $context.booking.name + ", " + $context.start }' }
             catch:
               do:
@@ -245,7 +248,7 @@ do:
                       - incomplete: { when: '$context | (.isOff | not) and (.mustAsk or .lacksHost or .lacksRoom)', then: completeBooking }
                       - complete: { then: inform }
                 # For a change that came while the ticket was closed: it has started no second instance.
-                - lastCall: { wait: { seconds: 1 }, output: { as: '{ isFinished: true }' }, then: exit }
+                - lastCall: { wait: PT1S, output: { as: '{ isFinished: true }' }, then: exit }
                 - completeBooking:
                     call: human.task
                     with:
@@ -258,33 +261,31 @@ do:
                       form: >-
                         ${ { type: "object", properties: ({ host: { type: "string", format: "email" }, not_a_visit: { type: "boolean", title: "Not a visit" } }
                           + if ($settings.rooms // []) == [] then {} else { room: { type: "string", enum: $settings.rooms } } end) } }
+                      due: ${ $context.booking.from }
                     then: exit
                 - compareVisits:
-                    if: >-
-                      $context | .compared != [ (.other | .from, .until, .room), .time, .place ] and ((.other.from | fromdate) > (.booking.from | fromdate)
-                        or (.other.until | fromdate) < (.booking.until | fromdate) or (.room != null and .room != .other.room))
+                    if: '$context | .compared != [ (.other | .from, .until, .room), .time, .place ] and (.startsEarlier or .endsLater or (.room != null and .room != .other.room))'
                     call: human.task
                     with:
                       to: ${ "role:" + $settings.reception }
                       title: '${ "A meeting overlaps the visit of " + $context.booking.name + ". Check the time and room of that visit. Meeting: " + ([ $context.start, ($context.booking | .title, .place) | strings ] | join(", ")) }'
+                      due: ${ $context.booking.from }
                     export: { as: '$context | . + { compared: [ (.other | .from, .until, .room), .time, .place ] }' }
                 - inform:
                     if: $context.notice != null and $context.visit != null
                     call: human.task
                     with: { to: '${ "role:" + $settings.reception }', title: '${ $context.notice }' }
                     export: { as: '$context + { notice: null }' }
-                - idle: { wait: { days: 30 }, output: { as: '{}' } }
-          # Questions about a booking without a visit end with the meeting.
-          - untilOver:
-              wait: '${ "PT\(if $context.visit != null or $context.isOff then 30 * 86400 else [ ($context.booking.until | fromdate) - $task.startedAt.epoch.seconds, 2 ] | max | ceil end)S" }'
-              output: { as: '{}' }
+                - idle: { wait: P30D, output: { as: '{}' } }
+          - untilOver: { wait: '${ $context.patience }', output: { as: '{}' } }
       output: { as: $context.news // . }
       export: { as: '$context + { news: null }' }
+  - readTime: { call: readRegister, output: { as: '$input + { phase }' } }
   - which:
       switch:
         - finished: { when: .isFinished == true, then: finish }
         # The feed forgets old meetings. The visit may have been moved here.
-        - forgotten: { when: '.change == "deleted" and ($context.booking.until | fromdate) < $task.startedAt.epoch.seconds - 6 * 86400', then: findVisit }
+        - forgotten: { when: '.change == "deleted" and .phase == "past"', then: findVisit }
         - deleted: { when: .change == "deleted" or .answers.not_a_visit == true, then: drop }
         - booked: { when: .change != null, then: noteBooking }
         - answered: { when: .done == true, then: noteAnswer }
@@ -314,14 +315,14 @@ do:
         as: >-
           $context + { mustAsk: ($context.mustAsk or (.other == null and ($input.ended | not))),
             shared: (if $input.ended then null else $context.shared end),
-            isDeleted: ($context.isDeleted == true or $input.ended and .needsDecision and ($context.other.until | fromdate) >= ($context.booking.until | fromdate)
-              and if $input.step == "cancelled" then $context.other.reference == $context.other.visit else ($context.booking.from | fromdate) <= $task.startedAt.epoch.seconds end) }
+            isDeleted: ($context.isDeleted == true or $input.ended and .needsDecision and ($context.endsLater | not)
+              and if $input.step == "cancelled" then $context.other.reference == $context.other.visit else .phase != "ahead" end) }
       then: findVisit
   # A visitor who is signed out before a postponed meeting may come again.
   - noteEnd:
       set:
         outcome: ${ if .state == "gone" then "completed" else .state end }
-        isAhead: ${ .step == "checked-out" and $context.wasMoved == true and ($context.booking.from | fromdate) > $task.startedAt.epoch.seconds }
+        isAhead: ${ .step == "checked-out" and $context.wasMoved == true and .phase == "ahead" }
       export: { as: '$context + { isDeleted: ($context.isDeleted == true or (.isAhead | not)), outcome }' }
       then: findVisit
   - finish:

@@ -21,6 +21,10 @@ use std::sync::Arc;
 
 /// The flow that receives invited visitors, unless the invitation names another one.
 const DEFAULT_FLOW: &str = "spalla/visitor";
+/// Calendars report an older meeting as deleted, because it leaves the period that their feed reads.
+const REPORTED_MS: u64 = 6 * 24 * 60 * 60 * 1000;
+/// A flow that waits for the end of a booking must not spin when it is over.
+const REMAINING_SECONDS_MIN: u64 = 2;
 
 /// Returns the visit for which the instance was started. An instance that was started by hand enters the one in `visit`, under its own id.
 pub fn open(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Arguments) -> Result<CallOutcome, Problem> {
@@ -77,17 +81,28 @@ pub fn find(context: &mut ApplyContext, _owner: Owner, caller: &Caller, with: Ar
     let is_reached = |visit: &Visit| visit.site.as_ref().zip(reach).is_none_or(|(site, reach)| reach.includes(site));
     let (mut visits, stubs) = recognition::visits_for(state, &booking);
     visits.retain(|(_, visit)| is_reached(visit));
-    let open = |selects: &dyn Fn(&Visit) -> bool| {
-        let found = visits.iter().find(|(_, visit)| !visit.state.has_ended() && selects(visit));
-        found.map_or(Value::Null, |(id, visit)| view::to_value(state, id, visit))
-    };
+    let open = |selects: &dyn Fn(&Visit) -> bool| visits.iter().find(|(_, visit)| !visit.state.has_ended() && selects(visit));
     let own = open(&|visit| recognition::has_reference_of(visit, &booking));
     let other = open(&|visit| !recognition::has_reference_of(visit, &booking) && visit.host == booking.host);
     let ended = visits.iter().filter(|(_, visit)| visit.state.has_ended());
     let earlier = stubs.iter().filter(|stub| is_reached(&stub.visit)).map(|stub| (stub.visit.created_at, !stub.is_replaceable));
     let newest = ended.map(|(_, visit)| (visit.created_at, !recognition::is_replaceable(visit))).chain(earlier).max();
     let needs_decision = Value::Bool(newest.is_some_and(|(_, is_decided)| is_decided));
-    Ok(CallOutcome::Done(Ok(Value::object([("own", own), ("other", other), ("needsDecision", needs_decision)]))))
+    let [shown_own, shown_other] = [own, other].map(|found| found.map_or(Value::Null, |(id, visit)| view::to_value(state, id, visit)));
+    let mut result = vec![("own", shown_own), ("other", shown_other), ("needsDecision", needs_decision)];
+    if state.rules().compares_booked_times() {
+        let Terms { from, until, .. } = booking.terms;
+        let now = context.time_of_day();
+        let phases = [("ahead", now < from), ("now", now < until), ("over", now <= until.plus(REPORTED_MS))];
+        result.extend([
+            ("phase", Value::from(phases.into_iter().find(|(_, holds)| *holds).map_or("past", |(phase, _)| phase))),
+            ("remaining", Value::from(format!("PT{}S", until.since(now).div_ceil(1000).max(REMAINING_SECONDS_MIN)))),
+            ("ownGoesOn", Value::Bool(own.is_some_and(|(_, visit)| visit.until > Some(now)))),
+            ("startsEarlier", Value::Bool(other.is_some_and(|(_, visit)| Some(from) < visit.from))),
+            ("endsLater", Value::Bool(other.is_some_and(|(_, visit)| Some(until) > visit.until))),
+        ]);
+    }
+    Ok(CallOutcome::Done(Ok(Value::object(result))))
 }
 
 /// Moves a visit, gives it another host, or cancels it. Arguments that are absent leave their fields as they are.

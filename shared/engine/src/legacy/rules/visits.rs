@@ -34,6 +34,11 @@ impl Rules {
         self.0 >= 4
     }
 
+    /// `visit.find` compares the times of a booking. Before, a flow needed formulas for that.
+    pub fn compares_booked_times(self) -> bool {
+        self.0 >= 4
+    }
+
     /// An ended visit leaves the mesh state after a week, and a stub stays. Before, it stayed whole for the retention period.
     pub fn moves_ended_visits_out(self) -> bool {
         self.0 >= 4
