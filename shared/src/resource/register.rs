@@ -130,17 +130,23 @@ impl Declaration for Register {
     }
 
     fn check_rules(&self) -> Vec<Diagnostic> {
-        let mut mistakes: Vec<(String, String)> =
-            field::check(&self.fields).into_iter().map(|(pointer, message)| (format!("/fields{pointer}"), message)).collect();
+        let mut mistakes = field_mistakes(&self.fields);
         mistakes.extend(self.check_names());
         mistakes.extend(self.check_formulas());
         if self.target.is_some() && self.target_ms().is_none_or(|millis| millis == 0) {
             mistakes.push(("/target/within".to_owned(), "the target is not a duration; write it like PT90M".to_owned()));
         }
-        let diagnostic = |(pointer, text): (String, String)| {
-            let (message, suggestion) = text.rsplit_once("; ").unwrap_or((&text, ""));
-            Diagnostic::error("bad-value", pointer, message).suggest(suggestion)
-        };
         mistakes.into_iter().map(diagnostic).collect()
     }
+}
+
+/// The pointers and texts of the mistakes in the key `fields` of a resource.
+pub(super) fn field_mistakes(fields: &[Field]) -> Vec<(String, String)> {
+    field::check(fields).into_iter().map(|(pointer, text)| (format!("/fields{pointer}"), text)).collect()
+}
+
+/// The text has the problem, and after its last semicolon the fix.
+pub(super) fn diagnostic((pointer, text): (String, String)) -> Diagnostic {
+    let (message, suggestion) = text.rsplit_once("; ").unwrap_or((&text, ""));
+    Diagnostic::error("bad-value", pointer, message).suggest(suggestion)
 }

@@ -1,6 +1,7 @@
 //! A kind of visit: what it asks, who receives it, what its pass opens, and the conditions that the building enforces.
 
 use super::Declaration;
+use super::register::{diagnostic, field_mistakes};
 use crate::field::{self, Field, FieldType};
 use crate::flow::Diagnostic;
 use crate::id::{PersonId, RoleName, SiteId};
@@ -93,11 +94,7 @@ impl Declaration for KindOfVisit {
 
     fn check_rules(&self) -> Vec<Diagnostic> {
         let mistake = |pointer: &str, problem: &str, fix: &str| Diagnostic::error("bad-value", pointer, problem).suggest(fix);
-        let mut mistakes = Vec::new();
-        for (pointer, text) in field::check(&self.fields) {
-            let (problem, fix) = text.rsplit_once("; ").unwrap_or((&text, ""));
-            mistakes.push(mistake(&format!("/fields{pointer}"), problem, fix));
-        }
+        let mut mistakes: Vec<Diagnostic> = field_mistakes(&self.fields).into_iter().map(diagnostic).collect();
         for (index, field) in self.fields.iter().enumerate() {
             if !FIELD_TYPES.contains(&field.kind) || field.formula.is_some() {
                 let fix = format!("use one of the types {}, without a formula", FIELD_TYPES.map(FieldType::as_str).join(", "));

@@ -35,17 +35,8 @@ const DETAILS: [(&str, &str); 4] = [("number", "unit"), ("choice", "choices"), (
 /// `stages`: those of its flow.
 pub fn sections(title: Field, roles: &[Choice], stages: Vec<Choice>) -> Vec<(&'static str, Vec<Field>)> {
     let of_roles = |pointer, control| Field::at(pointer, control).choices("role", roles.iter().cloned());
-    let columns = vec![
-        Field::new("label", "/title", Text),
-        Field::at("/type", Select).one_of("form-field-type-", &TYPES).required(),
-        Field::at("/details", Text),
-        Field::at("/is_key", Check),
-        Field::at("/required", Check),
-        Field::at("/is_later", Check),
-        Field::at("/personal", Check),
-        Field::at("/formula", Text),
-        Field::new("short_name", "/name", Text),
-    ];
+    let columns = field_columns(&TYPES, &["/is_key", "/required", "/is_later", "/personal"]);
+    let columns = columns.into_iter().chain([Field::at("/formula", Text), Field::new("short_name", "/name", Text)]).collect();
     let mut target = vec![
         Field::at("/target/amount", Number),
         Field::at("/target/unit", Select).one_of("unit-", &["minutes", "hours", "days"]).required(),
@@ -58,6 +49,13 @@ pub fn sections(title: Field, roles: &[Choice], stages: Vec<Choice>) -> Vec<(&'s
         ("target", target),
         ("more", vec![Field::at("/kept_days", Number)]),
     ]
+}
+
+/// The columns of the table in which fields are declared. `checks`: the pointers of its check boxes.
+pub fn field_columns(types: &[&str], checks: &[&str]) -> Vec<Field> {
+    let kind = Field::at("/type", Select).one_of("form-field-type-", types).required();
+    let first = [Field::new("label", "/title", Text), kind, Field::at("/details", Text)];
+    first.into_iter().chain(checks.iter().map(|pointer| Field::at(pointer, Check))).collect()
 }
 
 pub fn unfold(form: &mut Value) {

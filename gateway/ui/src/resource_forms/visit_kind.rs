@@ -26,14 +26,7 @@ pub fn sections(title: Field, choices: Choices) -> Vec<(&'static str, Vec<Field>
         Field::at("/at_tablet", Check),
     ];
     let pass = vec![Field::at("/schedule", Select).choices("", choices.schedules), Field::at("/opens", Checks).choices("", choices.places)];
-    let columns = vec![
-        Field::new("label", "/title", Text),
-        Field::at("/type", Select).one_of("form-field-type-", &TYPES).required(),
-        Field::at("/details", Text),
-        Field::at("/required", Check),
-        Field::at("/personal", Check),
-        Field::at("/has_heads", Check),
-    ];
+    let columns = register::field_columns(&TYPES, &["/required", "/personal", "/has_heads"]);
     let agreement = [("/agreement_title", Text), ("/agreement_version", Text), ("/agreement_text", Paragraph)];
     vec![
         ("main", main),

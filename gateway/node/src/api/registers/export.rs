@@ -7,6 +7,7 @@ use super::selection::{self, Found, Selection};
 use crate::api::table_file::{self, Table};
 use crate::api::{App, Routes};
 use crate::auth::Principal;
+use crate::lists::heading;
 use spalla_api::content::Raw;
 use spalla_api::registers::files::ExportEntries;
 use spalla_api::{ApiError, ErrorCode};
@@ -57,11 +58,6 @@ fn table(seen: Seen, rows: Arc<Rows>) -> Table<Found> {
     let own = OWN_COLUMNS.map(|name| (name.to_owned(), name == "Minutes"));
     let columns = fields.chain(own).chain(stages.iter().map(|stage| (format!("Minutes: {stage}"), true))).collect();
     Table { sheet: "Entries", columns, cells: Box::new(move |found| cells(&seen, &rows, &stages, found)) }
-}
-
-/// The unit is here and not in the cells, so that a spreadsheet can add them up.
-pub(super) fn heading(field: &Field) -> String {
-    field.unit.as_ref().map_or_else(|| field.label().to_owned(), |unit| format!("{} ({unit})", field.label()))
 }
 
 fn cells(seen: &Seen, rows: &Rows, stages: &[String], found: &Found) -> Vec<String> {

@@ -1,17 +1,17 @@
 //! Entries from a spreadsheet. All rows are checked before the first is stored, and a repeated import stores only what is missing.
 
 use super::changes::{Target, without_empty_fields};
-use super::export;
 use super::rights::Seen;
 use crate::api::{App, Routes};
 use crate::auth::Principal;
+use crate::lists;
 use spalla_api::lists::{Sheet, SheetRow};
 use spalla_api::registers::files::{EntryImport, EntryImportQuery, EntryRowProblem, ImportEntries};
 use spalla_api::{ApiError, Data};
 use spalla_engine::State;
 use spalla_engine::registers::{OPEN_ENTRIES_MAX, ROWS_MAX as ROWS_IN_COMMAND};
 use spalla_engine::state::register::RegisterEntry;
-use spalla_shared::field::{FIELD_COUNT_MAX, Field, FieldType};
+use spalla_shared::field::{FIELD_COUNT_MAX, Field};
 use spalla_shared::value::Value;
 use spalla_systems::workbook::ListOptions;
 use std::collections::BTreeSet;
@@ -20,6 +20,8 @@ use std::sync::LazyLock;
 const ROWS_MAX: usize = 5_000;
 /// Each of these starts a flow.
 const ROWS_WITH_FLOW_MAX: usize = 500;
+/// Bytes in all cells.
+const TEXT_LEN_MAX: usize = 16 << 20;
 const PROBLEMS_MAX: usize = 100;
 
 /// The reader of lists knows a column by a name that lasts; here, that is the position of its field.
@@ -49,12 +51,10 @@ async fn import(app: App, principal: Principal, ImportEntries { name, query, bod
         remarks: sheet.remarks.clone(),
         ..EntryImport::default()
     };
-    let is_chosen =
-        |row: &SheetRow| if row.is_unclear { query.read_marked == Some(true) } else { !row.is_marked || query.read_marked.is_some() };
-    if !report.missing.is_empty() || !sheet.rows.iter().all(is_chosen) {
+    let Some(chosen) = lists::chosen_rows(&sheet, query.read_marked).filter(|_| report.missing.is_empty()) else {
         return Ok(Data { data: report });
-    }
-    let rows = tokio::task::block_in_place(|| check_rows(&target, &sheet, &columns, &query, &mut report));
+    };
+    let rows = tokio::task::block_in_place(|| check_rows(&target, (&sheet, &chosen), &columns, &query, &mut report));
     if target.group.state().read().open_entries().count() + report.added > OPEN_ENTRIES_MAX {
         return Err(ApiError::invalid(format!("a building has at most {OPEN_ENTRIES_MAX} open entries; close some first")));
     }
@@ -66,28 +66,17 @@ async fn import(app: App, principal: Principal, ImportEntries { name, query, bod
 }
 
 fn read(bytes: bytes::Bytes, fields: &[Field], query: &EntryImportQuery, rows_max: usize) -> Result<Sheet, ApiError> {
-    let headings = |field: &Field| [&export::heading(field), field.label(), &field.name].map(|text| text.replace('|', " ")).join("|");
+    let headings = |field: &Field| lists::headings(field).map(|text| text.replace('|', " ")).join("|");
     let headings: Vec<String> = fields.iter().map(headings).collect();
     let columns: Vec<(&'static str, &str)> = POSITIONS.iter().map(String::as_str).zip(headings.iter().map(String::as_str)).collect();
-    let limits = format!("at most {rows_max} rows; split it");
-    let options = ListOptions {
-        sheet: query.sheet.as_deref(),
-        encoding: query.encoding.as_deref(),
-        upload_limits: Some(&limits),
-        ..ListOptions::default()
-    };
-    let sheet =
-        crate::lists::read(bytes, &columns, options).map_err(|cause| ApiError::invalid(format!("cannot read the list: {cause}")))?;
-    if sheet.rows.len() > rows_max {
-        return Err(ApiError::invalid(format!("the list is too large: {limits}")));
-    }
-    Ok(sheet)
+    let options = ListOptions { sheet: query.sheet.as_deref(), encoding: query.encoding.as_deref(), ..ListOptions::default() };
+    lists::read_upload(bytes, &columns, options, (rows_max, TEXT_LEN_MAX))
 }
 
 /// Returns the rows that add or change something.
 fn check_rows(
     target: &Target,
-    sheet: &Sheet,
+    (sheet, chosen): (&Sheet, &[&SheetRow]),
     columns: &[Option<&Field>],
     query: &EntryImportQuery,
     report: &mut EntryImport,
@@ -97,7 +86,7 @@ fn check_rows(
     let by_key = state.entries_by_key(register, Some(&target.site));
     let mut keys = BTreeSet::new();
     let mut rows = Vec::new();
-    for row in sheet.rows.iter().filter(|row| !row.is_marked || query.read_marked == Some(true)) {
+    for row in chosen {
         if report.problems.len() >= PROBLEMS_MAX {
             break;
         }
@@ -111,7 +100,7 @@ fn check_rows(
                 message: message.to_owned(),
             }
         };
-        let typed = typed_values(row, columns);
+        let typed = lists::typed_values(row, columns);
         let values = match target.parse(typed.clone(), query.language.as_deref(), &typed.to_string()) {
             Ok(values) => values,
             Err(error) => {
@@ -143,18 +132,6 @@ fn check_rows(
         }
     }
     rows
-}
-
-/// A number of a workbook has no spelling, so the language does not apply to it.
-fn typed_values(row: &SheetRow, columns: &[Option<&Field>]) -> serde_json::Value {
-    let mut values = serde_json::Map::new();
-    for (at, field) in columns.iter().enumerate().filter_map(|(at, field)| Some((at, (*field)?))) {
-        let cell = row.cells.get(at).map_or("", String::as_str);
-        let is_number = field.kind == FieldType::Number && row.numeric.contains(&at);
-        let number = if is_number { serde_json::from_str(cell).ok() } else { None };
-        values.insert(field.name.to_string(), number.unwrap_or_else(|| cell.into()));
-    }
-    values.into()
 }
 
 async fn store(target: &Target<'_>, rows: Vec<Value>) -> Result<(), ApiError> {

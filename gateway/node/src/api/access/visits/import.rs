@@ -5,11 +5,12 @@ use super::import_row::{self, COLUMNS, WITHOUT_HEADER};
 use super::input::refusal;
 use crate::api::{App, Routes};
 use crate::auth::Principal;
+use crate::lists;
 use jiff::tz::TimeZone;
 use serde::Deserialize;
 use spalla_api::access::visits::booking::{NewVisit, RefusedField};
 use spalla_api::access::visits::import::{ListedVisit, ListedVisitProblem, PreviewVisitList, VisitListPreview};
-use spalla_api::lists::{Row, Sheet, SheetRow};
+use spalla_api::lists::{Row, Sheet};
 use spalla_api::{ApiError, Data};
 use spalla_engine::state::visit::{Booking, Visitor};
 use spalla_engine::visits::recognition;
@@ -38,24 +39,16 @@ fn preview(app: &App, principal: &Principal, PreviewVisitList { query, body }: P
     let kinds = booking::reception(&mesh, &site, None)?.kinds(&mesh);
     let zone = crate::visits::building_view(&mesh, &site, "").time_zone;
     let (sheet, encoding) = (query.sheet.as_deref(), query.encoding.as_deref());
-    let limits = format!("at most {ROWS_MAX} rows and {} KiB of text; split it", TEXT_LEN_MAX >> 10);
-    let options = ListOptions { chosen: &[], without_header: &WITHOUT_HEADER, sheet, encoding, upload_limits: Some(&limits) };
-    let sheet = crate::lists::read(body.0, &COLUMNS, options);
-    let mut sheet = sheet.map_err(|cause| ApiError::invalid(format!("cannot read the list: {cause}")))?;
-    if sheet.rows.len() > ROWS_MAX || sheet.rows.iter().flat_map(|row| &row.cells).map(|cell| cell.len() + 1).sum::<usize>() > TEXT_LEN_MAX
-    {
-        return Err(ApiError::invalid(format!("the list is too large: {limits}")));
-    }
+    let options = ListOptions { without_header: &WITHOUT_HEADER, sheet, encoding, ..ListOptions::default() };
+    let mut sheet = lists::read_upload(body.0, &COLUMNS, options, (ROWS_MAX, TEXT_LEN_MAX))?;
     import_row::restore_typed_times(&mut sheet);
     import_row::name_columns_of_kinds(&mut sheet, &kinds);
     let zone = TimeZone::get(&zone).unwrap_or(TimeZone::UTC);
     let today = jiff::Timestamp::from_millisecond(app.group.time_of_day().now.millis()).unwrap_or_default().to_zoned(zone.clone()).date();
     let reader = MomentReader { zone, today: Some(today), month_first: query.month_first };
     let (missing, mut rows, mut earlier) = (import_row::missing_columns(&sheet), Vec::new(), Vec::new());
-    let is_chosen =
-        |row: &SheetRow| if row.is_unclear { query.read_marked == Some(true) } else { !row.is_marked || query.read_marked.is_some() };
-    let is_readable = missing.is_empty() && sheet.rows.iter().all(is_chosen);
-    for source in sheet.rows.iter().filter(|row| is_readable && (!row.is_marked || query.read_marked == Some(true))) {
+    let chosen = if missing.is_empty() { lists::chosen_rows(&sheet, query.read_marked) } else { None };
+    for source in chosen.unwrap_or_default() {
         let Some(row) = sheet.row(source) else { continue };
         let name = import_row::visitor(&row).name;
         let mut listed = ListedVisit {
@@ -68,7 +61,7 @@ fn preview(app: &App, principal: &Principal, PreviewVisitList { query, body }: P
             problem: None,
         };
         let checked = import_row::kind(&row, &kinds).and_then(|kind| {
-            let values = kind.map(|kind| import_row::values(&sheet, source, kind));
+            let values = kind.map(|kind| lists::typed_values(source, &lists::fields_of_columns(&sheet, &kind.fields)));
             let visit = NewVisit { values, ..import_row::visit(&row, &reader, kind)? };
             listed.kind_title = kind.map(|kind| kind.label().to_owned());
             let (_, booking, _) = booking::check(app, principal, &site, &visit)?;

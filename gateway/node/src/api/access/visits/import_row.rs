@@ -6,9 +6,8 @@ use jiff::civil::DateTime;
 use spalla_api::ApiError;
 use spalla_api::access::visits::booking::{NewCar, NewVisit, NewVisitor};
 use spalla_api::access::visits::import::UNCONFIRMED_DAYS_MAX;
-use spalla_api::lists::{Row, Sheet, SheetRow, mailbox};
+use spalla_api::lists::{Row, Sheet, mailbox};
 use spalla_api::search_text::folded;
-use spalla_shared::field::Field;
 use spalla_shared::resource::KindOfVisit;
 use spalla_systems::workbook::{ListColumn, Moment, MomentReader, Unreadable};
 
@@ -94,23 +93,17 @@ pub fn kind<'k>(row: &Row, offered: &[&'k KindOfVisit]) -> Result<Option<&'k Kin
     }
 }
 
-/// The position of the column whose heading is the title or the name of the field.
-fn column_of(sheet: &Sheet, field: &Field) -> Option<usize> {
-    sheet.columns.iter().position(|column| [field.label(), &field.name].iter().any(|own| folded(own) == folded(column.heading.trim())))
-}
-
 /// So that they do not count as ignored.
 pub fn name_columns_of_kinds(sheet: &mut Sheet, offered: &[&KindOfVisit]) {
-    for field in offered.iter().flat_map(|kind| &kind.fields) {
-        if let Some(position) = column_of(sheet, field).filter(|_| sheet.heading(KIND).is_some()) {
-            sheet.columns[position].field.get_or_insert_with(|| format!("field.{}", field.name));
+    if sheet.heading(KIND).is_none() {
+        return;
+    }
+    for kind in offered {
+        let fields = crate::lists::fields_of_columns(sheet, &kind.fields);
+        for (column, field) in sheet.columns.iter_mut().zip(fields) {
+            column.field = column.field.take().or_else(|| Some(format!("field.{}", field?.name)));
         }
     }
-}
-
-pub fn values(sheet: &Sheet, row: &SheetRow, kind: &KindOfVisit) -> serde_json::Value {
-    let cell = |field: &Field| Some((field.name.to_string(), row.cells.get(column_of(sheet, field)?)?.clone()));
-    kind.fields.iter().filter_map(cell).collect()
 }
 
 fn period(row: &Row, reader: &MomentReader) -> Result<[DateTime; 2], ApiError> {

@@ -8,11 +8,13 @@ use spalla_engine::State;
 use spalla_engine::state::visit::Visitor;
 use spalla_engine::visits::entry::SERIES_LEN_MAX;
 use spalla_engine::visits::hours::DAYS_MAX;
+use spalla_shared::field::{Field, FieldType, Locale};
 use spalla_shared::id::PersonId;
 use spalla_shared::names::{identity, includes, name_key};
 use spalla_shared::resource::Person;
 use spalla_shared::time::Timestamp;
 use spalla_shared::time_zone::{TimeZoneRules, WallTime};
+use spalla_shared::value::Value;
 use std::sync::Arc;
 
 /// Names, companies, addresses and reasons, characters.
@@ -80,10 +82,8 @@ fn is_scan(text: &str) -> bool {
 
 pub fn email(text: Option<&str>) -> Result<Option<Arc<str>>, ApiError> {
     let Some(text) = line("email", text)? else { return Ok(None) };
-    // Mail programs copy an address with its name.
-    let address =
-        text.parse::<lettre::message::Mailbox>().ok().map(|mailbox| mailbox.email).filter(|address| address.domain().contains('.'));
-    address.map(|address| Some(address.to_string().into())).ok_or_else(|| refusal("email", "email", "this is not an e-mail address"))
+    let address = Field::new("email", FieldType::Email).parse(&Value::String(text), &Locale::plain());
+    address.map(|address| Some(address.to_text())).map_err(|_| refusal("email", "email", "this is not an e-mail address"))
 }
 
 pub fn visitor(new: &NewVisitor) -> Result<Visitor, ApiError> {
