@@ -75,8 +75,21 @@ pub struct PlayedScenario {
     pub ok: bool,
     pub failures: Vec<ScenarioMismatch>,
     pub trace: Vec<String>,
+    /// The first 500 of the first flow in `resources`.
+    #[serde(default)]
+    pub steps: Vec<PlayedStep>,
     /// Only for the first scenario, and if the request asks for it.
     pub faults: Option<FaultReport>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct PlayedStep {
+    /// The JSON pointer of the task. Empty for the start of the flow.
+    pub reference: String,
+    /// `started` for the flow. For a task: `called`, `completed`, `faulted`, `incident` or `skipped`.
+    pub event: String,
+    /// The input of the flow; the function and its arguments; the output; or the problem. Null if it has more than 8 KiB.
+    pub data: serde_json::Value,
 }
 
 /// A failed expectation, or a step that could not be executed.

@@ -1,9 +1,9 @@
 // Checks and draws a flow while it is being written, links its text with its diagram, and switches between steps and code.
 
 import { keepDraft } from "./builder/draft.js";
+import { sentenceOf } from "./builder/findings.js";
 import "./builder/flow-builder.js";
 import { word } from "./builder/page.js";
-import { sentenceOf } from "./builder/summaries.js";
 import { addCompletion } from "./flow-completion.js";
 import "./flow-diagram.js";
 import "./flow-scenarios.js";
@@ -29,8 +29,12 @@ export class FlowEditor extends HTMLElement {
   marks = [];
   /** @type {unknown[]} */
   highlighted = [];
-  /** The number of the newest check. */
+  /** Counts the changes of the text. */
   number = 0;
+  /** Its value when the findings were asked for. */
+  checked = -1;
+  /** @type {Promise<void> | undefined} */
+  checking;
 
   connectedCallback() {
     addCompletion(this.editor);
@@ -46,7 +50,9 @@ export class FlowEditor extends HTMLElement {
     this.editor.on("cursorActivity", () => this.follow());
     this.addEventListener("step", (event) => this.goToTask(/** @type {CustomEvent<string>} */ (event).detail));
     this.form.addEventListener("submit", (event) => {
-      if (this.showUnfinished()) event.preventDefault();
+      if (this.checked === this.number && !this.showUnfinished()) return;
+      event.preventDefault();
+      if (this.checked !== this.number) this.checkAnew().then(() => this.form.requestSubmit(event.submitter));
     });
     // At the window, because another listener stops a form without a network.
     window.addEventListener("submit", (event) => (isSent = event.target === this.form && !event.defaultPrevented));
@@ -57,7 +63,8 @@ export class FlowEditor extends HTMLElement {
     if (!this.field.readOnly) keepDraft(this, /** @type {HTMLElement} */ (this.querySelector("[data-draft]")));
     this.builder.start(this.editor);
     for (const tab of this.querySelectorAll("[data-view]")) tab.addEventListener("click", () => this.showView(tab.getAttribute("data-view") ?? ""));
-    this.querySelector("[data-try]")?.addEventListener("click", () => {
+    this.querySelector("[data-try]")?.addEventListener("click", async () => {
+      await this.checkAnew();
       const scenarios = /** @type {import("./flow-scenarios.js").FlowScenarios} */ (this.querySelector("flow-scenarios"));
       if (!this.showUnfinished()) scenarios.tryAnew();
     });
@@ -77,7 +84,7 @@ export class FlowEditor extends HTMLElement {
     this.check();
   }
 
-  /** Returns whether a step keeps the flow from being checked, tried or deployed. The code has the gateway's findings, and no others. */
+  /** Returns whether a step keeps the flow from being checked, tried or deployed. */
   showUnfinished() {
     if (this.builder.hidden && this.builder.findMistake()) this.showView("steps");
     return !this.builder.hidden && this.builder.openUnfinished();
@@ -96,11 +103,20 @@ export class FlowEditor extends HTMLElement {
     return (this.dataset[key] ?? "").replace("%", value);
   }
 
+  /** Waits until the findings are those of the current text. */
+  checkAnew() {
+    const catchUp = async () => {
+      while (this.checked !== this.number) await this.check();
+    };
+    return (this.checking ??= catchUp().finally(() => (this.checking = undefined)));
+  }
+
   async check() {
     const number = this.number;
     const result = await request("/flows/preview", { text: this.editor.getValue(), flow: String(new FormData(this.form).get("flow")) });
     // The text has changed meanwhile.
     if (number !== this.number) return;
+    this.checked = number;
     /** @type {Finding[]} */
     const findings = result?.diagnostics ?? [];
     this.builder.showFindings(findings);

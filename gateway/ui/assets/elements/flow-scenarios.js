@@ -6,7 +6,8 @@ import { banner, element, request, yamlEditor } from "./yaml-editor.js";
 
 /** @typedef {{ line: number, expectation: string, expected: string, actual: string }} Mismatch */
 /** @typedef {{ runs: number, planned: number, unreached: string[], failures: { fault: string, violations: string[], trace: string[] }[] }} Faults */
-/** @typedef {{ scenario: string, ok: boolean, failures: Mismatch[], trace: string[], faults: Faults | null }} Played */
+/** @typedef {import("./builder/played-steps.js").PlayedStep} PlayedStep */
+/** @typedef {{ scenario: string, ok: boolean, failures: Mismatch[], trace: string[], steps?: PlayedStep[], faults: Faults | null }} Played */
 /** @typedef {{ reference: string, name: string, deviations: string[] }} Point */
 
 export class FlowScenarios extends HTMLElement {
@@ -28,6 +29,8 @@ export class FlowScenarios extends HTMLElement {
     for (const button of this.querySelectorAll("button")) {
       button.addEventListener("click", () => this.enqueue(() => (this.recorded || this.isEdited() ? this.play(button.dataset.test ?? "") : this.record())));
     }
+    // The editor cannot measure itself while it is folded away.
+    this.querySelector("[data-code]")?.addEventListener("toggle", () => this.editor?.refresh());
     this.points.addEventListener("change", () => this.enqueue(() => this.record()));
   }
 
@@ -55,9 +58,8 @@ export class FlowScenarios extends HTMLElement {
     return this.editor !== null && this.editor.getValue() !== this.recorded;
   }
 
-  /** @param {string} reference */
-  stepTitle(reference) {
-    return /** @type {import("./builder/flow-builder.js").FlowBuilder} */ (document.querySelector("flow-builder")).titleAt(reference);
+  get builder() {
+    return /** @type {import("./builder/flow-builder.js").FlowBuilder} */ (document.querySelector("flow-builder"));
   }
 
   /** @param {string} word */
@@ -116,7 +118,7 @@ export class FlowScenarios extends HTMLElement {
     const answer = (/** @type {string} */ choice) => this.text("choose", knownWord(`value-${choice}`) ?? choice);
     const label = (/** @type {string} */ value) => (value.startsWith("choose:") ? answer(value.slice(7)) : this.text(value || "normal"));
     const options = ["", ...deviations].map((value) => element("option", { value, selected: value === chosen }, label(value)));
-    return [element("label", { htmlFor: `at${reference}` }, this.stepTitle(reference) ?? name), element("select", { id: `at${reference}`, name: reference }, ...options)];
+    return [element("label", { htmlFor: `at${reference}` }, this.builder.titleAt(reference) ?? name), element("select", { id: `at${reference}`, name: reference }, ...options)];
   }
 
   /** @param {string} faults Not empty: also with every fault at every step, which takes some seconds. */
@@ -126,9 +128,9 @@ export class FlowScenarios extends HTMLElement {
     const end = expected?.output?.outcome ?? expected?.status;
     /** @type {Played[] | undefined} */
     const all = await this.send("/flows/test", { scenarios: this.editor.getValue(), faults });
-    const shown = all?.flatMap(({ scenario, ok, failures, trace, faults }) => {
-      const result = ok && end ? this.result(end === "completed" ? "good" : "warn", this.text(end), [], trace) : null;
-      return [result ?? this.result(ok ? "good" : "bad", scenario, failures.map((one) => this.mismatch(one)), trace), ...this.faults(faults)];
+    const shown = all?.flatMap(({ scenario, ok, failures, trace, steps = [], faults }) => {
+      const verdict = end && [banner(end === "completed" ? "good" : "warn", this.text(end)), element("li", {}, this.builder.drawPlayed(steps))];
+      return [...((ok && verdict) || [this.result(ok ? "good" : "bad", scenario, failures.map((one) => this.mismatch(one)), trace)]), ...this.faults(faults)];
     });
     if (shown) this.results.replaceChildren(...shown);
   }
@@ -158,7 +160,7 @@ export class FlowScenarios extends HTMLElement {
     if (!report) return [];
     const failed = report.failures.map(({ fault, violations, trace }) => this.result("bad", `${this.text("fault")} ${fault}`, violations, trace));
     const passed = banner("good", this.text(report.runs < report.planned ? "partly" : "faults", String(report.runs)));
-    const unreached = report.unreached.map((task) => this.stepTitle(task) ?? task.split("/").at(-1)).join(", ");
+    const unreached = report.unreached.map((task) => this.builder.titleAt(task) ?? task.split("/").at(-1)).join(", ");
     return [...(failed.length > 0 ? failed : [passed]), ...(unreached ? [banner("", this.text("unreached", unreached))] : [])];
   }
 }

@@ -301,11 +301,13 @@ fn connection<'a>(state: &'a State, plan: &Plan, setting: &str) -> Option<&'a st
     fitting.map(|connection| &*connection.name)
 }
 
-fn areas<'a>(state: &'a State, site: &SiteId) -> Vec<&'a str> {
+/// Those that a recording at `site` chooses from.
+pub fn areas<'a>(state: &'a State, site: &SiteId) -> Vec<&'a str> {
     state.areas.values().filter(|area| area.doors.iter().all(|door| door.site() == *site)).map(|area| &*area.name).collect()
 }
 
-fn pools<'a>(state: &'a State, site: &SiteId) -> Vec<&'a str> {
+/// As [`areas`].
+pub fn pools<'a>(state: &'a State, site: &SiteId) -> Vec<&'a str> {
     let usable = state.pools.values().map(|known| &known.pool).filter(|pool| pool.site.as_ref().is_none_or(|own| own == site));
     usable.map(|pool| &*pool.name).collect()
 }

@@ -3,7 +3,7 @@
 use super::stand_ins;
 use crate::api::{App, Routes};
 use spalla_api::flows::scenarios::{
-    FailedFaultRun, FaultReport, PlayedScenario, RecordScenario, RecordedScenario, ScenarioMismatch, ScenarioPoint, TestFlow,
+    FailedFaultRun, FaultReport, PlayedScenario, PlayedStep, RecordScenario, RecordedScenario, ScenarioMismatch, ScenarioPoint, TestFlow,
 };
 use spalla_api::{ApiError, Data, ErrorCode};
 use spalla_engine::State;
@@ -13,6 +13,7 @@ use spalla_engine::flow_test::recorder::{self, Point, Recording};
 use spalla_engine::flow_test::scenario::Mismatch;
 use spalla_engine::flow_test::setup::TimeZones;
 use spalla_engine::flow_test::{World, scenario, setup};
+use spalla_engine::record::{Record, RecordBody};
 use spalla_shared::flow::Diagnostic;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{GroupId, SiteId};
@@ -33,6 +34,10 @@ const FAILURES_MAX: usize = 5;
 const STACK_SIZE: usize = 16 * 1024 * 1024;
 /// One at a time, because a scenario may use a processor for seconds.
 static RUNNING: Semaphore = Semaphore::const_new(1);
+/// Of a played scenario, which a page lists.
+const STEPS_MAX: usize = 500;
+const STEP_DATA_SIZE_MAX: usize = 8 * 1024;
+const STEP_EVENTS: [&str; 5] = ["called", "completed", "faulted", "incident", "skipped"];
 
 pub fn routes() -> Routes {
     Routes::default().serve(run).serve(record)
@@ -63,12 +68,32 @@ async fn run(app: App, TestFlow { body: request }: TestFlow) -> Result<Data<Vec<
                 ok: result.mismatches.is_empty(),
                 failures: result.mismatches.into_iter().map(failure).collect(),
                 trace: result.trace,
+                steps: played_steps(&result.records, flow.as_ref()),
                 faults,
             });
         }
         Ok(results)
     };
     simulate(&app, drafts, play).await
+}
+
+fn played_steps(records: &[Record], of_flow: Option<&FlowKey>) -> Vec<PlayedStep> {
+    let mut instances = Vec::new();
+    let steps = records.iter().filter_map(|record| {
+        let (reference, event, data) = match &record.body {
+            RecordBody::InstanceStarted { instance, flow, input, .. } if Some(flow) == of_flow => {
+                instances.push(instance);
+                ("", "started", input)
+            }
+            RecordBody::Task(task) if instances.contains(&&task.instance) && STEP_EVENTS.contains(&&*task.event) => {
+                (&*task.reference, &*task.event, &task.data)
+            }
+            _ => return None,
+        };
+        let data = if data.size() <= STEP_DATA_SIZE_MAX { data.into() } else { serde_json::Value::Null };
+        Some(PlayedStep { reference: reference.into(), event: event.into(), data })
+    });
+    steps.take(STEPS_MAX).collect()
 }
 
 async fn record(app: App, RecordScenario { body: request }: RecordScenario) -> Result<Data<RecordedScenario>, ApiError> {

@@ -6,7 +6,7 @@ use serde_json::{Map, Value, json};
 use spalla_engine::State;
 use spalla_engine::declare::validation;
 use spalla_engine::flow_test::building::Building;
-use spalla_engine::flow_test::{World, setup};
+use spalla_engine::flow_test::{World, recorder, setup};
 use spalla_shared::connector::Connector;
 use spalla_shared::flow::input_kinds::{self, InputKind};
 use spalla_shared::flow::plan::{FlowKey, Plan, Schedule};
@@ -27,12 +27,10 @@ pub fn declare(world: &mut World, flow: &FlowKey, site: &SiteId) -> Result<(), S
     Building { site: Some(site.clone()), ..Building::default() }.set_up(world)?;
     let needed = needed(&world.state, flow, site);
 
-    let has_pool = world.state.all_pools().any(|known| known.pool.site.as_ref().is_none_or(|own| own == site));
-    if needed.contains(&Reference::Pool) && !has_pool {
+    if needed.contains(&Reference::Pool) && recorder::pools(&world.state, site).is_empty() {
         deploy(world, &json!({ "kind": "pool", "name": NAME, "site": site.as_str(), "units": [{ "name": "A1" }] }))?;
     }
-    let has_area = world.state.all_areas().any(|area| area.doors.iter().all(|door| door.site() == *site));
-    let lacks_area = needed.contains(&Reference::Area) && !has_area;
+    let lacks_area = needed.contains(&Reference::Area) && recorder::areas(&world.state, site).is_empty();
     if lacks_area || [Reference::Device, Reference::Door, Reference::Place].iter().any(|kind| needed.contains(kind)) {
         let door = find_or_declare_door(world, site)?;
         if lacks_area {

@@ -1,9 +1,9 @@
 // The controls for the arguments of a call: a picker where the table in functions.js names one, and otherwise what the schema asks for.
 
-import { duration, grouped, labelled, line, lines, plainText, required, select, severalOf, yaml } from "./controls.js";
+import { duration, grouped, labelled, line, lines, plainText, removable, required, select, severalOf, yaml } from "./controls.js";
 import { isExpression, writeParts } from "./expressions.js";
 import { MAIN_ARGUMENTS, pickerOf } from "./functions.js";
-import { iconButton, knownWord, make, word } from "./page.js";
+import { knownWord, make, word } from "./page.js";
 import { noCondition } from "./refusals.js";
 import { argumentTitle } from "./summaries.js";
 import { textWithFields } from "./text-control.js";
@@ -210,7 +210,7 @@ function pairs(binding, form) {
     const one = bind(name);
     const isNumber = scope.fields(register).some((field) => field.name === name && field.type === "number");
     const control = textWithFields({ ...one, write: (value, isTyping) => one.write(value ?? null, isTyping) }, form, isNumber);
-    return make("div", { class: "removable" }, control, iconButton("x", word("remove-one", { name: one.label }), { onclick: () => one.write(undefined) }));
+    return removable(control, one.label, () => one.write(undefined));
   });
   const rest = scope.fields(register).filter(({ name, formula }) => !formula && !(name in (binding.value ?? {})));
   const choices = rest.map(({ name }) => ({ value: name, title: scope.fieldTitle(name, register) }));

@@ -10,7 +10,7 @@ import { isEqual, pointer, shortened } from "./values.js";
 /**
  * @typedef {object} View
  * @property {import("./scope.js").Scope} scope
- * @property {import("./summaries.js").Finding[]} findings
+ * @property {import("./findings.js").Finding[]} findings
  * @property {Path | undefined} selected
  * @property {Set<string>} unfolded See `foldKey`.
  * @property {(at: Path) => void} open

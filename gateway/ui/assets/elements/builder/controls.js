@@ -96,6 +96,29 @@ export function severalOf(binding, choices, describe) {
 }
 
 /**
+ * A row of a list, with the button that removes it.
+ * @param {HTMLElement} control
+ * @param {string} name
+ * @param {() => unknown} remove
+ */
+export function removable(control, name, remove) {
+  return make("div", { class: "removable" }, control, iconButton("x", word("remove-one", { name }), { onclick: remove }));
+}
+
+/**
+ * Asks for the name of a new row.
+ * @param {string} id
+ * @param {string} label
+ * @param {(name: string) => unknown} add
+ */
+export function newName(id, label, add) {
+  const naming = make("input", { id, "aria-label": label, placeholder: label, autocomplete: "off" });
+  const submit = () => naming.value.trim() && add(naming.value.trim());
+  naming.addEventListener("keydown", ({ key }) => key === "Enter" && submit());
+  return make("div", { class: "removable" }, naming, iconButton("plus", word("add-value"), { onclick: submit }));
+}
+
+/**
  * One line of text that is written as it is.
  * @param {Binding} binding
  * @param {{ suggestions?: string[], isCode?: boolean }} [options]

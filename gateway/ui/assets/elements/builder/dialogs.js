@@ -4,7 +4,7 @@ import { labelled, select } from "./controls.js";
 import { writeParts } from "./expressions.js";
 import { CARDS } from "./functions.js";
 import { icon, iconButton, make, redraw, word } from "./page.js";
-import { readProcedure } from "./procedure.js";
+import { isApproval, readProcedure } from "./procedure.js";
 
 /** @typedef {import("./values.js").Value} Value */
 
@@ -65,7 +65,7 @@ export function pasteProcedure(scope, add) {
   confirm.addEventListener("click", () => {
     const { title, notes, instructions } = read();
     dialog.close();
-    add(instructions.map((instruction) => taskOf(instruction, notes, role)), title);
+    add(instructions.map((instruction) => taskOf(instruction, notes, isApproval(instruction.title) ? roleIn(instruction.title, scope) : role)), title);
   });
   const fields = [labelled({ id: text.id, label: word("paste-text") }, text), preview, labelled(who, select(who, scope.things("role")))];
   const dialog = show(word("paste"), ...fields, make("div", { class: "actions" }, confirm));
@@ -76,9 +76,22 @@ function drawProcedure({ title, notes, instructions }) {
   const row = (/** @type {string} */ symbol, /** @type {import("./page.js").Child} */ text) => make("p", { class: "small" }, icon(symbol), make("span", {}, text));
   const steps = instructions.map((step) => {
     const details = [...step.checks.map((check) => row("list-checks", check)), ...step.notes.map((note) => row("info", note))];
-    return make("li", {}, step.stage && row("flag", `${word("stage")}: ${step.stage}`), row("user-check", make("strong", {}, step.title)), make("div", {}, ...details));
+    const decision = isApproval(step.title) && make("span", { class: "muted" }, ` – ${word("call-human-approval")}`);
+    const title = row(decision ? "split" : "user-check", make("span", {}, make("strong", {}, step.title), decision));
+    return make("li", {}, step.stage && row("flag", `${word("stage")}: ${step.stage}`), title, make("div", {}, ...details));
   });
   return [title && make("h3", {}, `${word("flow-title")}: ${title}`), make("ol", {}, ...steps), ...notes.map((note) => row("info", word("paste-for-all", { note })))];
+}
+
+/**
+ * The only role that a point names. Whoever does the steps does not approve them, so a decision gets no other.
+ * @param {string} point
+ * @param {import("./scope.js").Scope} scope
+ */
+function roleIn(point, scope) {
+  const words = (/** @type {string} */ text) => ` ${text.toLowerCase().split(/[^\p{L}\d]+/u).join(" ")} `;
+  const named = scope.things("role").filter(({ title }) => [title, scope.translate(title)].some((one) => words(point).includes(words(one))));
+  return named.length === 1 ? named[0].value : undefined;
 }
 
 /**
@@ -87,11 +100,13 @@ function drawProcedure({ title, notes, instructions }) {
  * @param {string | undefined} role
  */
 function taskOf({ title, stage, checks, notes }, general, role) {
-  const show = [...notes, ...general].map((note, index) => {
+  const decides = isApproval(title);
+  // A decision has no checks, so it shows its sub-points.
+  const show = [...(decides ? checks : []), ...notes, ...general].map((note, index) => {
     const [, label = word("paste-note"), text = note] = /^(\p{L}+)\s*:\s+(.+)/u.exec(note) ?? [];
     return { name: `note${index + 1}`, title: label, value: writeParts([text]) };
   });
-  const lists = Object.entries({ checks: checks.map((check) => writeParts([check])), show }).filter(([, items]) => items.length > 0);
-  const given = { ...(role && { to: `role:${role}` }), title: writeParts([title]), ...Object.fromEntries(lists) };
-  return { ...(stage && { metadata: { "spalla/milestone": stage } }), call: "human.task", with: given };
+  const lists = Object.entries({ checks: decides ? [] : checks.map((check) => writeParts([check])), show }).filter(([, items]) => items.length > 0);
+  const given = { ...(role && { to: `role:${role}` }), [decides ? "question" : "title"]: writeParts([title]), ...Object.fromEntries(lists) };
+  return { ...(stage && { metadata: { "spalla/milestone": stage } }), call: decides ? "human.approval" : "human.task", with: given };
 }

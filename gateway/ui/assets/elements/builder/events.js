@@ -1,10 +1,11 @@
 // The events that start a flow, or that a step waits for: in words, and as controls.
 
 import { conditionControl } from "./conditions.js";
-import { duration, labelled, required, select } from "./controls.js";
-import { readParts, writeParts } from "./expressions.js";
+import { duration, grouped, labelled, newName, removable, required, select } from "./controls.js";
+import { readParts, sourceOf, writeParts } from "./expressions.js";
 import { conditionInWords, namesIn } from "./formula-words.js";
 import { knownWord, make, word } from "./page.js";
+import { WITHOUT_TEXT } from "./text-control.js";
 import { isObject, sentenceCase, valueAt } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
@@ -73,8 +74,40 @@ export function eventTitle(type, scope) {
  */
 export function selectionControls(form, path) {
   const filters = filtersOf(valueAt(form.step.main, path));
-  const groups = filters.map((one) => filterControls(form, [...path, ...one.path, "with"], one.filter.with ?? {}));
+  const groups = filters.map((one) => [
+    ...filterControls(form, [...path, ...one.path, "with"], one.filter.with ?? {}),
+    form.step.kind === "listen" && correlationControl(form, [...path, ...one.path, "correlate"]),
+  ]);
   return groups.length === 1 ? groups[0] : groups.map((controls) => make("div", { class: "stack nested" }, ...controls));
+}
+
+/**
+ * The values by which an event belongs to this run, and not to another one.
+ * @param {Form} form
+ * @param {Path} path
+ */
+function correlationControl(form, path) {
+  const { scope, step } = form;
+  const all = form.bindMain(path, word("correlation"));
+  // The result of the step before is not known to a filter.
+  const references = scope.references(step).filter(({ reference, type }) => reference.startsWith("$") && !WITHOUT_TEXT.includes(type));
+  const choices = references.map(({ reference, title, group }) => ({ value: reference, title, group }));
+  const rows = Object.keys(isObject(all.value) ? all.value : {}).map((name) => {
+    const expected = required(form.bindMain([...path, name, "expect"], word("correlation-row", { name: sentenceCase(name) })));
+    const value = typeof expected.value === "string" ? sourceOf(expected.value) : expected.value;
+    const control = select({ ...expected, value }, choices, { current: namesIn(value, scope) || String(value) });
+    return removable(labelled(expected, control), sentenceCase(name), () => form.bindMain([...path, name], name).write(undefined));
+  });
+  const add = (/** @type {string} */ name) => !all.value?.[name] && form.bindMain([...path, name], name).write({ from: `.data${accessOf(name)}`, expect: "" });
+  return grouped(all.label, make("div", { class: "stack nested" }, ...rows, newName(`${all.id}-new`, word("event-value"), add)));
+}
+
+/**
+ * Reads the value with this name, whatever characters it has.
+ * @param {string} name
+ */
+export function accessOf(name) {
+  return /^[A-Za-z_]\w*$/.test(name) ? `.${name}` : `[${JSON.stringify(name)}]`;
 }
 
 /**

@@ -4,23 +4,25 @@
 
 import { cardId, drawColumn, foldKey, unfoldedAtFirst } from "./column.js";
 import { chooseCard, pasteProcedure } from "./dialogs.js";
+import { IGNORED_ANSWER, findingInWords, sentenceOf } from "./findings.js";
 import { EditRefused, FlowText } from "./flow-text.js";
 import { newTasks } from "./functions.js";
 import { drawHead, withTitle } from "./head.js";
 import { Installation } from "./installation.js";
 import { icon, iconButton, make, redraw, replaceSiblings, word } from "./page.js";
 import { Phone, hasWorkItem } from "./phone.js";
+import { drawPlayedSteps } from "./played-steps.js";
 import { branchTask, noCondition } from "./refusals.js";
 import { Scope } from "./scope.js";
 import { Form, SOURCE_ID } from "./step-form.js";
-import { START, allCards, allSteps, freeName, innerItems, isInList, stepAt } from "./steps.js";
-import { NEW_NAMES, mistakesOf, plainTitle, problemLine, problemsOf, sentenceOf, symbolOf, titleOf } from "./summaries.js";
+import { START, allCards, allSteps, freeName, innerItems, isInList, rewrap, stepAt } from "./steps.js";
+import { NEW_NAMES, isWithin, mistakesOf, plainTitle, problemLine, problemsOf, symbolOf, titleOf } from "./summaries.js";
 import { isEqual, isObject, pointer, sentenceCase, valueAt } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
 /** @typedef {import("./values.js").Path} Path */
 /** @typedef {import("./steps.js").Step} Step */
-/** @typedef {import("./summaries.js").Finding} Finding */
+/** @typedef {import("./findings.js").Finding} Finding */
 
 const UNDO_MAX = 200;
 // One change of the installation is reported several times.
@@ -99,7 +101,9 @@ export class FlowBuilder extends HTMLElement {
   findMistake() {
     this.refresh();
     const scope = this.#scope;
-    return (isObject(scope.flow) ? allCards(scope.flow) : []).find((step) => mistakesOf(step, scope).length > 0);
+    const steps = isObject(scope.flow) ? allCards(scope.flow) : [];
+    const ignored = this.#findings.filter(({ code }) => code === IGNORED_ANSWER).map((finding) => steps.findLast((step) => isWithin(finding, step.path)));
+    return steps.find((step) => ignored.includes(step) || mistakesOf(step, scope).length > 0);
   }
 
   /** Opens the first step that has a mistake or lacks a value, and returns whether there is one. */
@@ -108,8 +112,8 @@ export class FlowBuilder extends HTMLElement {
     const scope = this.#scope;
     const steps = isObject(scope.flow) ? allCards(scope.flow) : [];
     const lacking = steps.find((step) => problemsOf(step, [], scope, true).some(({ severity }) => severity === "missing"));
-    // The gateway decides which values are needed. But it accepts an event without a type, which never comes.
-    const isRefused = JSON.stringify(lacking?.task ?? {}).includes('"type":""') || this.#findings.some(({ severity }) => severity === "error");
+    // The gateway decides which values are needed. But it accepts an event without a type or with an empty comparison, which never comes.
+    const isRefused = /"(type|expect)":""/.test(JSON.stringify(lacking?.task ?? {})) || this.#findings.some(({ severity }) => severity === "error");
     const unfinished = mistake ?? (isRefused ? lacking : undefined);
     if (!unfinished) return false;
     const around = steps.filter(({ path }) => pointer(unfinished.at).startsWith(`${pointer(path)}/`));
@@ -130,6 +134,12 @@ export class FlowBuilder extends HTMLElement {
     const step = isObject(scope.flow) ? allCards(scope.flow).findLast(({ path }) => `${reference}/`.startsWith(`${pointer(path)}/`)) : undefined;
     const isOfStep = step && [step.path, step.mainPath].some((path) => pointer(path) === reference);
     return isOfStep ? titleOf(step, scope) : undefined;
+  }
+
+  /** @param {import("./played-steps.js").PlayedStep[]} played */
+  drawPlayed(played) {
+    this.refresh();
+    return drawPlayedSteps(played, this.#scope);
   }
 
   get #scope() {
@@ -271,7 +281,9 @@ export class FlowBuilder extends HTMLElement {
       const name = nameFor(stepAt([{ step: task }], [0]), scope, taken);
       taken.push(name);
       this.#added.add(name);
-      return { [name]: task };
+      // A decision ends the flow on a "no", until its author chooses something else.
+      const step = stepAt([{ [name]: task }], [0]);
+      return { [name]: step.call === "human.approval" ? rewrap(step, { onNo: { mode: "refuse", steps: [] } }) : task };
     });
     const list = at.slice(0, -1);
     this.#openedWith = [];
@@ -382,7 +394,7 @@ export class FlowBuilder extends HTMLElement {
     const view = { scope, findings: this.#findings, selected: this.#selected, unfolded: this.#unfolded, toggle, reveal, open, add: this.#mayEdit ? add : undefined };
     const general = this.#findings.filter((finding) => !AT_A_CARD.test(finding.pointer) && (finding.pointer !== "/do" || steps.length > 0));
     const paste = make("button", { type: "button", class: "plain", onclick: () => this.#paste(["do", 0]) }, icon("clipboard-paste"), word("paste"));
-    const problems = general.map((finding) => problemLine({ severity: finding.severity, text: sentenceOf(finding) }));
+    const problems = general.map((finding) => problemLine({ severity: finding.severity, text: findingInWords(finding), original: sentenceOf(finding) }));
     redraw(this.#column, [...problems, ...drawColumn(view), steps.length === 0 && this.#mayEdit && paste]);
     this.#markForm();
   }

@@ -12,11 +12,11 @@ export const CARDS = {
   wait: { symbol: "hourglass", calls: ["entry.wait-for-arrival", "entry.wait-for-measurement", "entry.wait-until", "listen", "wait"] },
   operate: { symbol: "door-open", calls: ["device.command", "device.read"] },
   // After the operations of connections.
-  system: { symbol: "plug", calls: ["entry.save-values", "entry.find-one", "visit.update", "audit.note", "sheet.appendRow", "run", "emit"] },
+  system: { symbol: "plug", calls: ["entry.save-values", "entry.find-one", "visit.update", "audit.note", "sheet.appendRow", "http", "run", "emit"] },
   reserve: { symbol: "square-parking", calls: ["resource.allocate", "resource.release", "resource.releaseAll"] },
   access: { symbol: "key-round", calls: ["credential.issue", "access.grant", "access.revoke", "credential.revoke", "access.addMember", "access.removeMember", "credential.endBadges"] },
   message: { symbol: "send", calls: ["notify.send", "notify.broadcast"] },
-  decide: { symbol: "split", calls: ["switch", "refuse", "fork", "for"] },
+  decide: { symbol: "split", calls: ["switch", "refuse", "raise", "fork", "for"] },
 };
 
 /** @type {Record<string, string>} For the other functions, by the first part of their names. */
@@ -101,6 +101,8 @@ export function newTask(call) {
   if (call === "for") return { for: { in: "" }, do: [] };
   if (call === "emit") return { emit: { event: { with: { type: "" } } } };
   if (call === "run") return { run: { workflow: { namespace: "", name: "", version: "latest" } } };
+  if (call === "http") return { call, with: { method: "post", endpoint: "" } };
+  if (call === "raise") return { raise: { error: { type: "https://spalla.dev/errors/stopped", status: 409, title: "" } } };
   if (call === "refuse") return { set: REFUSAL, then: "end" };
   if (call === "credential.issue") return { call, with: { holder: "" }, export: { as: "$context + { pass: . }" } };
   if (call === "access.grant") return { call, with: { credential: `\${ ${PASS}.credentialId }` } };

@@ -5,6 +5,10 @@
 /** @typedef {{ style: string, indent: number, text: string, isSetOff: boolean }} Paragraph `style` is empty without a marker. */
 
 const NOTE = /^(?:note|n\.?b\.?|important|warning|caution|attention|danger|hinweis|wichtig|achtung|warnung|vorsicht|gefahr)\s*[:!]/i;
+// The verb, and not what is approved already.
+const APPROVES = /\b(?:approves?|authori[sz]es?|signs? off|genehmig(?:t|en)|bewillig(?:t|en)|freigeben|gibt\b.*\bfrei)\b/i;
+// Before the verb, these make it a condition or a ban, and not what the point asks for.
+const SUBORDINATE = /\b(?:if|when|once|after|before|until|unless|that|whether|not|never|ob|dass|wenn|sobald|nachdem|bevor|falls|nicht|nie|ist|sind|wurden?)\b[^,;]*$/i;
 const SENTENCE_END = /[.!?]$/;
 
 // Word pastes the bullets of its symbol fonts as characters for private use, and those of the second level as the letter o.
@@ -46,6 +50,15 @@ export function readProcedure(text) {
     else (above && (top ? index < last : next) ? above : procedure).notes.push(paragraph.text);
   }
   return procedure;
+}
+
+/**
+ * Whether a point asks somebody for a decision.
+ * @param {string} title
+ */
+export function isApproval(title) {
+  const found = APPROVES.exec(title);
+  return found !== null && !SUBORDINATE.test(title.slice(0, found.index));
 }
 
 /**

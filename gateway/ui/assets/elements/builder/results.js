@@ -2,7 +2,7 @@
 
 import { readCondition, readParts } from "./expressions.js";
 import { RESULTS } from "./functions.js";
-import { choicesOf, mayRefuse, readCases } from "./refusals.js";
+import { mayRefuse, readCases } from "./refusals.js";
 import { allSteps, isInList, stepsIn } from "./steps.js";
 
 /** @typedef {import("./values.js").Value} Value */
@@ -58,48 +58,6 @@ export function lostResults(step, scope) {
   // The step that returned it may have been removed.
   const ofAny = isKnown && !RETURN_MORE.test(origin.call) ? allResults(scope) : [];
   return read.filter((reference) => !given.includes(reference) && [...ofOthers, ...ofAny].includes(reference));
-}
-
-/**
- * Whether a step asks for a decision, and the flow then does the same after each answer.
- * @param {Step} step
- * @param {Scope} scope
- */
-export function isAnswerIgnored(step, scope) {
-  if (step.call !== "human.approval" || step.onNo || choicesOf(step.main).length < 2 || step.main.output || step.main.export) return false;
-  const fields = Object.keys(step.saves).filter((field) => step.saves[field].includes(".choice"));
-  return !fields.some((field) => JSON.stringify(scope.flow).includes(`$entry.${field}`)) && !mayBeRead(step, scope);
-}
-
-/**
- * Whether anything may read the answer in the output of a step.
- * @param {Step} step
- * @param {Scope} scope
- * @returns {boolean}
- */
-function mayBeRead(step, scope) {
-  if (!isInList(step.at) || step.task.output || step.task.export || (step.task.then ?? "continue") !== "continue") return true;
-  const outer = scope.outerOf(step);
-  const later = outer?.role === "branches" ? [] : stepsIn(scope.flow, step.at.slice(0, -1)).slice(Number(step.at.at(-1)) + 1);
-  for (const next of later) {
-    const takesAll = scope.isOwnFunction(next.call) || next.task.input || /\$input\b(?!")|\$\{\s*\.\s*\}/.test(JSON.stringify(next.task));
-    if (takesAll || mentionsAnswer(next, scope)) return true;
-    if (!passesInputOn(next)) return false;
-  }
-  if (outer?.role === "no") return false;
-  return outer ? mayBeRead(outer.step, scope) : Boolean(scope.flow.output);
-}
-
-/**
- * The branch of a step is about its own answer.
- * @param {Step} step
- * @param {Scope} scope
- * @returns {boolean}
- */
-function mentionsAnswer(step, scope) {
-  const own = step.lists.length > 0 && step.kind !== "call" ? [step.task.if, step.task.for] : [step.task.if, { ...step.main, output: null, export: null }];
-  const inside = step.kind === "call" ? [] : step.lists.flatMap(({ path }) => stepsIn(scope.flow, path));
-  return /\bchoice\b/.test(JSON.stringify(own)) || inside.some((inner) => mentionsAnswer(inner, scope));
 }
 
 /**

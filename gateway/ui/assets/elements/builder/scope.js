@@ -173,6 +173,15 @@ export class Scope {
       choices: setting?.enum,
       group: word("group-settings"),
     }));
+    const asked = this.register || this.flow.schedule ? {} : (this.flow.input?.schema?.document?.properties ?? {});
+    const input = Object.entries(asked).filter(([name, one]) => /^[a-z]\w*$/i.test(name) && one?.type !== "object").map(([name, one]) => ({
+      reference: `$workflow.input.${name}`,
+      title: this.translate(one?.title ?? sentenceCase(name)),
+      type: (one?.format === "date" ? "day" : one?.format) ?? TYPES_OF_SCHEMAS[one?.type] ?? "text",
+      choices: one?.enum,
+      group: word("group-fields"),
+      isOptional: one?.type !== "boolean",
+    }));
     const previous = step && originOf(step, this);
     const passesResult = previous && !previous.main.output && !previous.task.output;
     const others = [{ reference: "$workflow.id", title: word("run-number"), type: "text", group: word("group-others") }];
@@ -180,7 +189,7 @@ export class Scope {
       others.push({ reference: `${PASS}.credentialId`, title: word("pass"), type: "pass", group: word("group-others") });
       others.push({ reference: `${PASS}.link`, title: word("pass-link"), type: "text", group: word("group-others") });
     }
-    return [...fields, ...this.#loopItems(step), ...(passesResult ? this.results(previous) : []), ...settings, ...others];
+    return [...fields, ...input, ...this.#loopItems(step), ...(passesResult ? this.results(previous) : []), ...settings, ...others];
   }
 
   /**

@@ -5,6 +5,7 @@ import { selectionControls, selectionFacts, selectionTitle } from "./events.js";
 import { isExpression } from "./expressions.js";
 import { valueInWords } from "./formula-words.js";
 import { NEW_SELECTION } from "./functions.js";
+import { inputControl } from "./input-controls.js";
 import { make, word } from "./page.js";
 import { sentenceCase } from "./values.js";
 
@@ -42,8 +43,13 @@ export function startControls(form) {
   const { scope } = form;
   const kind = kindOf(scope.flow.schedule);
   const id = "step-start";
-  const write = (/** @type {string | undefined} */ chosen) =>
-    form.change((text) => (kindOf(text.value.schedule) === chosen ? text : text.set(["schedule"], chosen && { [chosen]: NEW_SCHEDULES[chosen] })), { triedIn: id });
+  const write = (/** @type {string | undefined} */ chosen) => form.change((text) => {
+    const former = kindOf(text.value.schedule);
+    if (former === chosen) return text;
+    // Only a person answers questions, and only an event has values to take.
+    const unsuited = former === undefined ? "schema" : former === "on" && "from";
+    return (unsuited ? text.set(["input", unsuited], undefined) : text).set(["schedule"], chosen && { [chosen]: NEW_SCHEDULES[chosen] });
+  }, { triedIn: id });
   const binding = { id, label: word("starts"), value: kind, write };
   const choices = Object.keys(NEW_SCHEDULES).map((value) => ({ value, title: word(`start-${value}`) }));
   return [
@@ -51,6 +57,7 @@ export function startControls(form) {
     ...(kind === "on" ? selectionControls(form, ["schedule", "on"]) : []),
     kind === "cron" && timeControls(required(form.bindMain(["schedule", "cron"], word("start-cron"))), scope),
     (kind === "every" || kind === "after") && duration(required(form.bindMain(["schedule", kind], word("start-interval"))), [], word("formula")),
+    inputControl(form),
   ];
 }
 

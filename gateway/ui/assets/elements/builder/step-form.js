@@ -5,6 +5,7 @@ import { conditionControl } from "./conditions.js";
 import { duration, grouped, labelled, line, select, sourceText } from "./controls.js";
 import { readParts, writeParts } from "./expressions.js";
 import { CARDS, cardOf, newTask } from "./functions.js";
+import { httpControls } from "./http-controls.js";
 import { icon, make, word } from "./page.js";
 import { BRANCH_MODES, mayRefuse, noCondition, readCases, withCases } from "./refusals.js";
 import { startControls } from "./start.js";
@@ -55,8 +56,7 @@ export class Form {
   draw() {
     const { step, scope } = this;
     const { kind, call } = step;
-    const { main, more } = kind === "call" && call && call !== "http" ? argumentControls(this) : { main: [], more: [] };
-    const isText = call === "http" || kind === "raise";
+    const { main, more } = call ? (call === "http" ? httpControls : argumentControls)(this) : { main: [], more: [] };
     // Another action would take the place of the steps inside.
     const mayChangeAction = step.action !== undefined && step.lists.every(({ role, path }) => role === "catch" || stepsIn(scope.flow, path).length === 0);
     const isListed = isInList(step.at);
@@ -66,7 +66,7 @@ export class Form {
     return [
       this.text.isShared(step.at) && make("p", { class: "banner small" }, icon("link"), make("span", {}, word("shared"))),
       call.startsWith("entry.wait") && !scope.register && make("p", { class: "banner warn small" }, icon("info"), make("span", {}, word("needs-register"))),
-      isText ? this.#source() : mayChangeAction && this.#action(),
+      mayChangeAction && this.#action(),
       ...(kind === "switch" ? this.#cases() : [...main, ...taskControls(this)]),
       more.length > 0 && folded("more", word("more"), ...more),
       kind === "call" && this.#results(),
@@ -77,7 +77,7 @@ export class Form {
       !["switch", "wait", "set", "raise", "emit"].includes(kind) && this.#timeLimit(),
       kind === "call" && this.#failure(),
       step.action !== "refuse" && step.task.then !== undefined && this.#then(this.#bind("then", word("then"), (one) => [...one.path, "then"])),
-      !isText && folded("source", word("source"), this.#source()),
+      folded("source", word("source"), this.#source()),
     ];
   }
 
@@ -95,14 +95,14 @@ export class Form {
     const isTask = step.call === "human.task";
     const id = "step-on-no";
     const write = (/** @type {string} */ mode) => this.change((text, one) => {
-      if (mode === noMode(one, scope) || mode === "own") return text;
+      if (mode === noMode(one) || mode === "own") return text;
       const stops = ["stop", "fails"].includes(mode);
       const main = isTask ? withValue(one.main, ["with", "continueIfNotOk"], stops ? undefined : true) : one.main;
       const onNo = stops || (isTask && mode === "go-on") ? undefined : { mode, steps: one.onNo?.steps ?? [] };
       return text.set(one.path, rewrap(one, { main, onNo }));
     }, { triedIn: id });
     const modes = [...(isTask ? [step.handler ? "fails" : "stop"] : []), ...(noCondition(step.main) ? BRANCH_MODES : ["go-on"])];
-    const binding = { id, label: word("on-no", { answer: noTitle(step, scope) }), value: noMode(step, scope), write };
+    const binding = { id, label: word("on-no", { answer: noTitle(step, scope) }), value: noMode(step), write };
     const choices = modes.map((mode) => ({ value: mode, title: word(`no-${mode}`) }));
     return labelled(binding, select({ ...binding, write: (mode) => mode !== undefined && write(mode) }, choices, { empty: null, current: word("no-own") }));
   }

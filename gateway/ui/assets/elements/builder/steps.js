@@ -9,7 +9,7 @@
 
 import { readParts } from "./expressions.js";
 import { REFUSAL, branchTask, noCondition, readBranch } from "./refusals.js";
-import { asciiWords, isEqual, isObject, valueAt } from "./values.js";
+import { asciiWords, isEqual, isObject, valueAt, withValue } from "./values.js";
 
 /** @typedef {import("./values.js").Value} Value */
 /** @typedef {import("./values.js").Path} Path */
@@ -42,10 +42,11 @@ import { asciiWords, isEqual, isObject, valueAt } from "./values.js";
 export const KINDS = ["call", "for", "try", "fork", "switch", "do", "wait", "listen", "emit", "set", "raise", "run"];
 /** The place of the first card, which shows what starts the flow. */
 export const START = ["schedule"];
-const ACTION_KINDS = ["wait", "switch", "listen", "for", "fork", "emit", "run"];
+const ACTION_KINDS = ["wait", "switch", "listen", "for", "fork", "emit", "run", "raise"];
 const MILESTONE = ["metadata", "spalla/milestone"];
 // These stay with the step when its call moves inside.
 const OUTER_KEYS = ["if", "metadata", "then"];
+export const OPENS = "spalla/opens";
 const SMALL_WORDS = ["a", "an", "the", "der", "die", "das", "den", "ein", "eine"];
 const NAME_WORDS_MAX = 3;
 
@@ -199,6 +200,12 @@ export function rewrap(step, changes) {
   const isOuter = (/** @type {string} */ key) => (isWrapped ? !["try", "do", "catch"].includes(key) : OUTER_KEYS.includes(key));
   const outer = Object.fromEntries(Object.entries(isWrapped ? step.task : whole).filter(([key]) => isOuter(key)));
   const main = isWrapped ? whole : Object.fromEntries(Object.entries(whole).filter(([key]) => !isOuter(key)));
+  // On a group it has no effect, and the call that opens a door could then be repeated.
+  if (outer.metadata?.[OPENS] !== undefined && !isWrapped) {
+    main.metadata = { [OPENS]: outer.metadata[OPENS] };
+    outer.metadata = withValue(outer.metadata, [OPENS], undefined);
+    if (outer.metadata === undefined) delete outer.metadata;
+  }
   const names = unwrap(step.task)?.names ?? {};
   const named = (/** @type {string} */ part, /** @type {Value} */ task) => ({ [names[part] ?? `${step.name}${part}`]: task });
   const body = [named("Call", main), ...(Object.keys(saves).length > 0 ? [named("Result", savingTask(saves))] : [])];

@@ -2,11 +2,12 @@
 
 import { eventTitle, filtersOf, selectionFacts, selectionTitle } from "./events.js";
 import { readParts } from "./expressions.js";
-import { conditionInWords, keysIn, namesIn } from "./formula-words.js";
+import { IGNORED_ANSWER, findingInWords, sentenceOf } from "./findings.js";
+import { conditionInWords, keysIn, namesIn, valueInWords } from "./formula-words.js";
 import { CARDS, MAIN_ARGUMENTS, SYMBOLS, cardOf, pickerOf } from "./functions.js";
 import { icon, knownWord, logo, make, word } from "./page.js";
 import { choicesOf, noCondition, readCases } from "./refusals.js";
-import { isAnswerIgnored, lostResults } from "./results.js";
+import { lostResults } from "./results.js";
 import { startSummary, startTitle } from "./start.js";
 import { freeName, isInList, stepsIn } from "./steps.js";
 import { isObject, pointer, sentenceCase, shortened } from "./values.js";
@@ -14,15 +15,15 @@ import { isObject, pointer, sentenceCase, shortened } from "./values.js";
 /** @typedef {import("./values.js").Value} Value */
 /** @typedef {import("./steps.js").Step} Step */
 /** @typedef {import("./scope.js").Scope} Scope */
-/** @typedef {{ severity: string, code: string, pointer: string, message: string, suggestion: string | null }} Finding */
-/** @typedef {{ severity: string, text: string, argument?: string }} Problem */
+/** @typedef {import("./findings.js").Finding} Finding */
+/** @typedef {{ severity: string, text: string, argument?: string, original?: string }} Problem `original` is the sentence of the gateway. */
 
 /** @type {Record<string, string>} */
 const KIND_SYMBOLS = {
   start: "play", do: "list-checks", try: "life-buoy", fork: "git-fork", for: "repeat", listen: "radio", emit: "megaphone", raise: "ban", set: "pencil", run: "workflow",
 };
 /** @type {Record<string, string>} The names of new steps whose title is otherwise their name. */
-export const NEW_NAMES = { switch: "decide", fork: "together", for: "repeat", emit: "announceEvent" };
+export const NEW_NAMES = { switch: "decide", fork: "together", for: "repeat", emit: "announceEvent", raise: "stop" };
 const TARGET_LENGTH_MAX = 40;
 // These are in the title of their card, or say nothing to a reader.
 const UNSUMMARISED = ["title", "question", "template", "command", "target", "device", "when", "value", "match", "queue", "credential", "show", "escalate", "otherwise", "above", "continueIfNotOk"];
@@ -89,7 +90,7 @@ export function plainTitle(step, scope) {
   if (kind === "run") return main.run?.workflow?.name ? word("title-run", { flow: scope.flowTitle(main.run.workflow) }) : word("call-run");
   if (NEW_NAMES[kind] === name.replace(/\d+$/, "")) return word(kind === "switch" ? "card-decide" : `call-${kind}`);
   if (step.action === "refuse") return word("call-refuse");
-  if (kind !== "call" || call === "http") return "";
+  if (kind !== "call") return "";
   if (call === "") return word("card-system");
   if (call.startsWith("human.")) return questionTitle(given.title ?? given.question, scope);
   if (call === "device.command" && device && given.command) return `${device}: ${scope.describe(given.command, "choice") ?? word("formula")}`;
@@ -169,7 +170,7 @@ export function notesOf(step, scope) {
   const jumps = readCases(step.main).filter(({ when, then }) => when !== "" && then !== "").map(({ when, then, refuses }) => {
     return `${when === undefined ? word("otherwise") : conditionInWords(when, scope)} → ${refuses ? word("call-refuse") : targetTitle(then, step, scope)}`;
   });
-  const mode = step.call === "human.approval" || step.main.with?.checks !== undefined ? noMode(step, scope) : undefined;
+  const mode = step.call === "human.approval" || step.main.with?.checks !== undefined ? noMode(step) : undefined;
   const steps = step.onNo ? stepsIn(scope.flow, [...step.onNo.path, "do"]).map((one) => titleOf(one, scope)).join(", ") : "";
   const outcome = mode && mode !== "own" && (steps ? word(`no-${mode}-note`, { steps: shortened(steps, 2 * TARGET_LENGTH_MAX) }) : word(`no-${mode}`));
   return [
@@ -188,6 +189,7 @@ function callSummary(step, scope) {
   const { call, main } = step;
   const isCatalogue = scope.installation.functions.has(call);
   const given = isObject(main.with) ? main.with : {};
+  if (call === "http") return `${String(given.method ?? "").toUpperCase()} ${valueInWords(given.endpoint?.uri ?? given.endpoint, scope)}`;
   const names = new Set([...(MAIN_ARGUMENTS[call] ?? []), ...Object.keys(given)].filter((name) => name in given));
   const facts = [...names].filter((name) => !isCatalogue || !UNSUMMARISED.includes(name)).map((name) => {
     const picker = isCatalogue ? pickerOf(call, name) : "";
@@ -206,12 +208,11 @@ function callSummary(step, scope) {
 
 /**
  * What happens when a decision is declined, or a check is not OK. Besides the modes of a branch: `stop` and `fails` for a check that raises
- * an error, `own` if other steps read the answer, and `undefined` if nothing does.
+ * an error, and `own` if it is left to other steps.
  * @param {Step} step
- * @param {Scope} scope
  */
-export function noMode(step, scope) {
-  if (step.call === "human.approval") return step.onNo?.mode ?? (isAnswerIgnored(step, scope) ? undefined : "own");
+export function noMode(step) {
+  if (step.call === "human.approval") return step.onNo?.mode ?? "own";
   const goesOn = step.main.with?.continueIfNotOk ?? false;
   if (goesOn === false) return step.handler ? "fails" : "stop";
   return goesOn === true && noCondition(step.main) ? (step.onNo?.mode ?? "go-on") : "own";
@@ -276,6 +277,9 @@ export function problemsOf(step, findings, scope, isUnfolded) {
   const filters = filtersOf(step.kind === "start" ? step.main.schedule?.on : step.main.listen?.to);
   const types = [...filters.map(({ filter }) => filter.with?.type), step.main.emit?.event?.with?.type];
   const others = { event: types.includes(""), "how-long": step.main.wait === "", list: step.main.for?.in === "", flow: step.main.run?.workflow?.name === "" };
+  const endpoint = step.call === "http" ? step.main.with?.endpoint : undefined;
+  const isUnmatched = filters.some(({ filter }) => Object.values(filter.correlate ?? {}).some((one) => one?.expect === ""));
+  Object.assign(others, { "argument-endpoint": (endpoint?.uri ?? endpoint) === "", "raise-title": step.main.raise?.error?.title === "", "compared-with": isUnmatched });
   missing.push(...Object.entries(others).filter(([, isMissing]) => isMissing).map(([name]) => word(name)));
   const own = findings.filter((finding) => isWithin(finding, step.at) && !(isUnfolded && step.lists.some((list) => finding.pointer.startsWith(`${pointer(list.path)}/`))));
   const start = `${pointer(step.mainPath)}/with/`;
@@ -284,22 +288,22 @@ export function problemsOf(step, findings, scope, isUnfolded) {
     const argument = finding.pointer.startsWith(start) ? finding.pointer.slice(start.length).split("/")[0] : undefined;
     // Such a finding repeats that something is missing, in the words of the language.
     if (missing.length > 0 && (!argument || step.main.with?.[argument] === "")) return [];
-    const text = /must match/.test(finding.message) ? word("does-not-fit") : sentenceOf(finding).replace(`“${step.call}”: `, "");
-    return [{ severity: finding.severity, argument, text: argument ? `${argumentTitle(step.call, argument, properties[argument])}: ${text}` : text }];
+    if (finding.code === IGNORED_ANSWER) return [{ severity: "error", text: word("ignored-answer", { answer: noTitle(step, scope) }) }];
+    const text = argument ? `${argumentTitle(step.call, argument, properties[argument])}: ${findingInWords(finding)}` : findingInWords(finding);
+    return [{ severity: finding.severity, argument, text, original: sentenceOf(finding) }];
   });
   problems.push(...mistakesOf(step, scope));
   return missing.length > 0 ? [{ severity: "missing", text: word("missing", { names: missing.join(", ") }) }, ...problems] : problems;
 }
 
 /**
- * What the gateway accepts, and what would let the flow pass over an answer or a result.
+ * What the gateway accepts, and what would let the flow pass over a result.
  * @param {Step} step
  * @param {Scope} scope
  * @returns {Problem[]}
  */
 export function mistakesOf(step, scope) {
   const texts = lostResults(step, scope).map((reference) => word("lost-result", { name: scope.referenceTitle(reference) }));
-  if (isAnswerIgnored(step, scope)) texts.push(word("ignored-answer", { answer: noTitle(step, scope) }));
   if (step.onNo && step.call === "human.task" && step.main.with?.checks === undefined) texts.push(word("no-without-checks"));
   return texts.map((text) => ({ severity: "error", text }));
 }
@@ -308,16 +312,11 @@ export function mistakesOf(step, scope) {
  * @param {Finding} finding
  * @param {import("./values.js").Path} path
  */
-function isWithin(finding, path) {
+export function isWithin(finding, path) {
   return `${finding.pointer}/`.startsWith(`${pointer(path)}/`);
 }
 
-/** @param {{ message: string, suggestion: string | null }} finding */
-export function sentenceOf({ message, suggestion }) {
-  return (suggestion ? `${message}; ${suggestion}` : message).replace(/`([^`]*)`/g, "“$1”");
-}
-
 /** @param {Problem} problem */
-export function problemLine({ severity, text }) {
-  return make("p", { class: `step-problem ${severity}` }, icon(severity === "error" ? "circle-alert" : "triangle-alert"), make("span", {}, text));
+export function problemLine({ severity, text, original }) {
+  return make("p", { class: `step-problem ${severity}`, title: original }, icon(severity === "error" ? "circle-alert" : "triangle-alert"), make("span", {}, text));
 }

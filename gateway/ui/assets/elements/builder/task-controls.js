@@ -1,10 +1,10 @@
-// The controls of the steps that are not calls: wait, listen, for, fork, set, emit and run.
+// The controls of the steps that are not calls: wait, listen, for, fork, set, emit, raise and run.
 
-import { checkbox, duration, grouped, labelled, line, required, select, yaml } from "./controls.js";
+import { checkbox, duration, grouped, labelled, line, newName, removable, required, select, yaml } from "./controls.js";
 import { selectionControls } from "./events.js";
 import { sourceOf } from "./expressions.js";
 import { valueInWords } from "./formula-words.js";
-import { iconButton, make, word } from "./page.js";
+import { make, word } from "./page.js";
 import { textWithFields } from "./text-control.js";
 import { isObject, sentenceCase } from "./values.js";
 
@@ -36,11 +36,25 @@ export function taskControls(form) {
         textWithFields(form.bindMain([...event, "subject"], word("event-subject")), form),
         namedValues(form, [...event, "data"], word("argument-values")),
       ];
+    case "raise":
+      return errorControls(form);
     case "run":
       return [flowControl(form), waitingControl(form), namedValues(form, ["run", "workflow", "input"], word("argument-values"))];
     default:
       return [];
   }
+}
+
+/** @param {Form} form */
+function errorControls(form) {
+  const named = form.bindMain(["raise", "error"], word("raise-title"));
+  if (typeof named.value === "string") {
+    const declared = Object.entries(form.scope.flow.use?.errors ?? {}).map(([value, error]) => ({ value, title: form.scope.describe(error?.title) || sentenceCase(value) }));
+    return [labelled(named, select(named, declared, { empty: null }))];
+  }
+  const title = textWithFields(required(form.bindMain(["raise", "error", "title"], named.label)), form);
+  title.append(make("p", { class: "hint" }, word("raise-hint")));
+  return [title, textWithFields(form.bindMain(["raise", "error", "detail"], word("raise-detail")), form)];
 }
 
 /** @param {Form} form */
@@ -77,7 +91,7 @@ function waitingControl(form) {
  * @param {Path} path
  * @param {string} label
  */
-function namedValues(form, path, label) {
+export function namedValues(form, path, label) {
   const all = form.bindMain(path, label);
   const given = all.value ?? {};
   if (!isObject(given)) return typeof given === "string" ? labelled(all, line(required(all), { isCode: true })) : yaml(all);
@@ -85,15 +99,8 @@ function namedValues(form, path, label) {
     const one = form.bindMain([...path, name], sentenceCase(name));
     const kept = { ...one, write: (/** @type {Value} */ value = null, isTyping = false) => one.write(value, isTyping) };
     const control = typeof one.value === "boolean" ? yaml(kept) : textWithFields(kept, form, typeof one.value === "number");
-    const remove = () => (Object.keys(given).length > 1 ? one.write(undefined) : all.write({}));
-    return make("div", { class: "removable" }, control, iconButton("x", word("remove-one", { name: one.label }), { onclick: remove }));
+    return removable(control, one.label, () => (Object.keys(given).length > 1 ? one.write(undefined) : all.write({})));
   });
-  const naming = make("input", { id: `${all.id}-new`, "aria-label": word("new-value"), placeholder: word("new-value"), autocomplete: "off" });
-  const add = () => {
-    const name = naming.value.trim();
-    if (name && !Object.hasOwn(given, name)) form.bindMain([...path, name], name).write(null);
-  };
-  naming.addEventListener("keydown", ({ key }) => key === "Enter" && add());
-  const adding = make("div", { class: "removable" }, naming, iconButton("plus", word("add-value"), { onclick: add }));
-  return grouped(label, make("div", { class: "stack nested" }, ...rows, adding));
+  const add = (/** @type {string} */ name) => !Object.hasOwn(given, name) && form.bindMain([...path, name], name).write(null);
+  return grouped(label, make("div", { class: "stack nested" }, ...rows, newName(`${all.id}-new`, word("new-value"), add)));
 }

@@ -6,7 +6,7 @@ import { icon, make, word } from "./page.js";
 
 /** @typedef {import("./expressions.js").Part} Part */
 
-const WITHOUT_TEXT = ["photo", "signature", "file", "rows", "period"];
+export const WITHOUT_TEXT = ["photo", "signature", "file", "rows", "period"];
 
 /**
  * @param {import("./controls.js").Binding} binding

@@ -8,6 +8,7 @@ use crate::core::local_time;
 use crate::flow_test::environment::Environment;
 use crate::flow_test::inspect::is_assignee;
 use crate::flow_test::{World, setup, template};
+use crate::record::Record;
 use crate::record::RecordBody;
 use crate::state::work_item::WorkItem;
 use spalla_shared::id::{Actor, InstanceId, WorkItemId};
@@ -21,6 +22,7 @@ pub struct ScenarioResult {
     /// All failed expectations of the first step that failed; later steps are not executed. Empty if the scenario passed.
     pub mismatches: Vec<Mismatch>,
     pub trace: Vec<String>,
+    pub records: Vec<Record>,
     /// All log entries, including those that created the world.
     pub log: Vec<Entry>,
 }
@@ -51,7 +53,7 @@ pub fn run(scenario: &Scenario, world: World) -> ScenarioResult {
         let state = &run.world.state;
         trace.extend(state.current_flows.iter().filter_map(|flow| local_time::describe_schedule(state, state.plans.get(flow)?)));
     }
-    ScenarioResult { mismatches, trace, log: run.world.log }
+    ScenarioResult { mismatches, trace, records: run.world.records, log: run.world.log }
 }
 
 /// A scenario that is played step by step. A clone continues on its own.
