@@ -1,13 +1,16 @@
 // An author builds flows from cards, and the builder leaves the rest of their text alone.
 
 import assert from "node:assert/strict";
-import { readFileSync, readdirSync } from "node:fs";
+import { once } from "node:events";
+import { readFileSync, readdirSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { createRequire } from "node:module";
+import { json } from "node:stream/consumers";
 import { after, afterEach, before, test } from "node:test";
 import { Builder } from "./company/builder.mjs";
 import { Company, PHONE } from "./company/company.mjs";
 import { addConnection, zammad } from "./company/erp.mjs";
-import { check, enter, openSetting, openWork, send } from "./company/processes.mjs";
+import { addEntry, check, enter, openSetting, openWork, send } from "./company/processes.mjs";
 import { until } from "./demo.mjs";
 
 const ROOT = new URL("../../", import.meta.url).pathname;
@@ -50,7 +53,11 @@ async function assertAccessible(page, name) {
 
 test("a guard checks the delivery, then a ticket is created", async () => {
   const title = String.raw`Delivery "010": \(yes) costs $` + "{ 5 } # it's";
-  await builder.open();
+  await ada.open("/");
+  await company.countEffort(ada);
+  company.effort = { clicks: 0, fields: 0 };
+  for (const link of ["Flows", "New flow", "Empty flow"]) await ada.follow(link);
+  await ada.locator("flow-builder:not([aria-busy])").waitFor();
   await ada.getByLabel("Title").fill("Delivery check");
   await builder.add("Ask somebody", { "What to do": "Check the delivery" });
   await builder.shows("Check the delivery", "Still missing: Who");
@@ -80,9 +87,12 @@ do:
   assert.deepEqual(await phone.locator("legend").allInnerTexts(), ["Seal intact", "yes", "010"]);
   await ada.press("Try it");
   await ada.getByText("The flow runs to its end.").waitFor();
+  assert.match(await ada.innerText(".played-steps"), /Check the delivery\s+Who\s+Guard.*Creates a ticket\s+Title\s+Delivery "010"/s);
   await ada.locator(".points").getByLabel("Check the delivery").selectOption({ label: "has a check that is not OK" });
   await ada.getByText("The flow stops at an error").waitFor();
+  await assertAccessible(ada, "tried");
   await builder.deploy();
+  console.log(`from the start page to the deployed check of a delivery, tried twice: ${company.effort.clicks} clicks, ${company.effort.fields} fields`);
   await start("my-company/delivery-check");
   await openWork(gus, "Check the delivery");
   assert.deepEqual(await gus.locator("fieldset.checked-line > legend").allInnerTexts(), ["Seal intact", "yes", "010"]);
@@ -98,11 +108,12 @@ const STEPS_AND_REFUSE = "Do the steps below its card, and end as refused";
 // Tries the flow with these choices under "What if", made one right after the other.
 async function whatIf(choices, end) {
   await ada.press("Try it");
+  await builder.checked();
   for (const [step, label] of Object.entries(choices)) await ada.locator(".points").getByLabel(step).selectOption({ label });
   await ada.locator("flow-scenarios").evaluate((scenarios) => scenarios.queue);
   assert.match(await ada.innerText("flow-scenarios .results"), end);
   for (const [step, label] of Object.entries(choices)) assert.equal(await ada.locator(".points").getByLabel(step).locator(":checked").innerText(), label);
-  return ada.textContent("flow-scenarios .results pre");
+  return ada.innerText(".played-steps");
 }
 
 test("what happens on a no is part of the card that asks, wherever steps are added and whatever fails", async () => {
@@ -137,15 +148,15 @@ test("what happens on a no is part of the card that asks, wherever steps are add
             then: end
 `), await builder.text());
 
-  assert.match(await whatIf({}, /runs to its end/), /hangObject completed/);
-  assert.doesNotMatch(await whatIf({ "May it hang?": "the answer is “Reject”" }, /ends as refused/), /fetchLadder/);
+  assert.match(await whatIf({}, /runs to its end/), /Hang the object\n/);
+  assert.doesNotMatch(await whatIf({ "May it hang?": "the answer is “Reject”" }, /ends as refused/), /Fetch the ladder/);
   await builder.fill({ "Possible answers, the agreeing one first": "Yes\nNo" });
   await builder.card("May it hang?").getByText("No → End as refused").waitFor();
   assert.match(await builder.text(), /if: .choice != "Yes"/);
   await ada.press("Undo");
   await whatIf({ "May it hang?": "goes well", "Hang the object": "gets no answer" }, /still waiting/);
   assert.match(await whatIf({ "Open the crate": "has a check that is not OK" }, /ends as refused/), /Damage: No damage/);
-  assert.doesNotMatch(await whatIf({ "Creates a ticket": "fails" }, /stops at an error/), /mayItHang/);
+  assert.doesNotMatch(await whatIf({ "Creates a ticket": "fails" }, /stops at an error/), /May it hang/);
   await ada.press(/^Run$/);
   await whatIf({}, /stops at an error/);
 });
@@ -177,6 +188,7 @@ test("a flow that would pass over an answer or a result is neither checked, trie
     [[ticket, look, `- group: { do: [ ${note.slice(2, -1)} ] }\n`], [lost]],
   ]) {
     await builder.write(`${HEAD}do:\n${steps.join("")}`);
+    await builder.checked();
     for (const fold of await ada.locator(".step-buttons > [aria-expanded=false]").all()) await fold.click();
     const problems = await ada.locator(".step-card > .error").allInnerTexts();
     assert.deepEqual(problems.map((text) => [ignored, lost].find((known) => text.includes(known))), expected, steps.join(""));
@@ -241,6 +253,118 @@ test("a procedure that is pasted from a word processor becomes work items with c
   await ada.press("Add the steps");
   assert.deepEqual(await ada.locator(".step-list :is(h3, strong)").allInnerTexts(), ["Incoming loan", "Sign the receipt.", "In the gallery", "Unpack"]);
   assert.equal((await builder.text()).match(/value: Keep the copy./g).length, 1);
+
+  const points = {
+    "The guard approves the loan.": "human.approval role:guard",
+    "Die Leitung gibt die Leihe frei.": "human.approval",
+    "Approve the transport": "human.approval",
+    "Use only approved crates.": "human.task role:engineer",
+    "Once the guard approves, open the crate.": "human.task role:engineer",
+    "Prüfen, ob die Leihe genehmigt ist.": "human.task role:engineer",
+  };
+  await builder.write(`${HEAD}do: []\n`);
+  await ada.press("Paste a written procedure");
+  await ada.getByLabel("Numbered or bulleted list").fill(Object.keys(points).map((point) => `- ${point}`).join("\n"));
+  await ada.getByLabel("Who does these steps").selectOption({ label: "Site engineer" });
+  await assertAccessible(ada, "paste-decisions");
+  await ada.press("Add the steps");
+  const calls = [...(await builder.text()).matchAll(/call: (\S+)\s+with:\s+(?:to: '(\S+)')?/g)];
+  assert.deepEqual(calls.map((found) => found.slice(1).join(" ").trim()), Object.values(points));
+  await builder.card("The guard approves").getByText("Reject → End as refused").waitFor();
+});
+
+test("the input of a flow, a web call, an event of this run and an error come from forms", async (t) => {
+  const received = [];
+  const server = createServer(async (request, response) => (received.push(await json(request)), response.end()));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  t.after(() => server.close());
+  const add = async (label, name) => {
+    await builder.form.getByLabel(label).first().fill(name);
+    await ada.keyboard.press("Enter");
+  };
+  await builder.open();
+  await ada.getByLabel("Title").fill("Order");
+  await builder.card("By hand").click();
+  await add("A further question", "Order number");
+  await add("A further question", "Crates");
+  await builder.fill({ "Type of “Crates”": "Number" });
+  await assertAccessible(ada, "input");
+  await builder.add("Call a system", { Action: "Call a web address", Address: "erp" });
+  await builder.shows("Call a web address", "Address: write an address that begins with https://");
+  await add("Name of another value", "crates");
+  await builder.fill({ Crates: [{ field: "Crates" }], Login: "Token", "Name of the secret": "erp" });
+  await assertAccessible(ada, "http");
+  assert.match(await builder.text(), /secrets: \[ erp \].*bearer: \{ use: erp \}/s);
+  await builder.fill({ Login: "None", Address: `http://127.0.0.1:${server.address().port}/orders` });
+  assert.doesNotMatch(await builder.text(), /erp|secrets/);
+  await builder.fill({ "It opens a door, so never send it twice": true, "If it fails": "Do the steps below its card, and go on" });
+  assert.match(await builder.text(), /call: http\n(?: {12}.*\n)* {12}metadata:\s+(\{ )?spalla\/opens: true/, "it stays with the call");
+  await builder.add("Wait for a device", { Event: "A monitor raises an alarm", "If it takes longer than": "1" });
+  await add("Name of a value in the event", "monitor");
+  await builder.shows("Wait for", "Still missing: Compared with");
+  await builder.fill({ "Its “Monitor” equals": "Order number" });
+  await assertAccessible(ada, "correlation");
+  await builder.add("Decide", { Action: "Stop with an error", "What is wrong": ["Too warm: ", { field: "Order number" }] });
+  await assertAccessible(ada, "raise");
+  await ada.press("Try it");
+  await ada.locator(".played-steps", { hasText: /Order number.*Too warm: /s }).waitFor();
+  await builder.deploy();
+  await ada.open("/flows/start?flow=my-company/order");
+  await ada.getByLabel("Order number").fill("A7");
+  await ada.getByLabel("Crates").fill("3");
+  await Promise.all([ada.waitForEvent("load"), ada.locator("main button.primary").click()]);
+  await until("the address is called", async () => received.length > 0);
+  assert.deepEqual(received, [{ crates: 3 }]);
+});
+
+test("an entry says whom it waits for, its checklist shows its values, and its requester learns of a refusal", async () => {
+  await company.nameAndMail("Mill", "spalla@mill.example");
+  const fields = "[ { name: object }, { name: weight, type: number, unit: kg }, { name: lender, personal: true } ]";
+  writeFileSync(`${company.folder}/loans.yaml`, `{ kind: register, name: loans, title: Loans, key: object, fields: ${fields} }`);
+  await company.command("apply", "-f", "loans.yaml");
+  await builder.open();
+  await ada.getByLabel("Title").fill("Incoming loan");
+  await ada.getByLabel("Register").selectOption({ label: "Loans" });
+  await ada.locator(".step-open").first().click();
+  await builder.fill({ "The flow starts": "When something happens", Event: "A monitor raises an alarm", Object: "monitor" });
+  assert.match(await builder.text(), /from:\s+(\{ )?object: '?\$\{ \.\[0\]\.data\.monitor \}/);
+  await assertAccessible(ada, "event-values");
+  await builder.form.getByLabel("The flow starts").selectOption({ index: 0 });
+  assert.doesNotMatch(await builder.text(), /input|schedule/);
+  await builder.add("Ask somebody", { "What to do": "Unpack it", Who: "Guard", Checks: "No damage" });
+  await builder.add("Ask somebody", { Action: "Ask for a decision", Question: "Keep it?", Who: "Guard" });
+  await builder.deploy();
+
+  const entry = await addEntry(ada, "loans", { "field.object": "Vase", "field.weight": "12", "field.lender": "Lena Lind" });
+  await ada.shows("Waiting for an answer from: Guard");
+  await assertAccessible(ada, "waits-for");
+  await openWork(gus, "Unpack it");
+  assert.equal(await gus.innerText(".facts.shown"), "Object\nVase\nWeight\n12 kg");
+  await check(gus);
+  await send(gus, "Done");
+  await openWork(gus, "Keep it?");
+  await send(gus, "Reject");
+  const { link } = await company.mailbox.read("ada@mill.example", /^Refused: Incoming loan$/);
+  assert.equal(new URL(link).pathname, entry.replace("entries", "requests"));
+  await ada.open(new URL(link).pathname);
+  await ada.shows("Refused");
+});
+
+test("the findings at cards are in the language of the page", async () => {
+  const page = await company.page("plant", { storageState: await ada.context().storageState(), locale: "de-DE" });
+  const german = new Builder(page);
+  await german.open();
+  await german.write(`${HEAD}do:
+  - ask: { call: human.approval, with: { to: 'role:gaurd', question: Open? } }
+  - hear: { listen: { to: { one: { with: { type: rang } } } }, then: end }
+  - note: { call: audit.note, with: { subject: a, text: b } }
+`);
+  await german.checked();
+  await assertAccessible(page, "findings-german");
+  const problems = (await page.locator(".step-card > .step-problem").allInnerTexts()).join("\n");
+  for (const expected of [/Rolle „gaurd“.*Meinten Sie „guard“/, /Antwort/, /wartet ewig/, /kommt nie hierher/]) assert.match(problems, expected);
+  assert.doesNotMatch(problems, /\b(the|is|task)\b/);
+  await page.context().close();
 });
 
 test("a draft survives a closed browser, ends with its deployment, and never hides a newer version", async () => {
@@ -551,6 +675,44 @@ test("every flow in config opens as cards, and a changed value leaves every othe
     total += cards;
   }
   t.diagnostic(`${total} cards of ${flows.length} flows`);
+});
+
+const FOR_EMERGENCIES = /lockdown|evacuat|fire-release|open-for-responders/;
+
+// Runs in the page. Returns what the cards of a flow leave to its code.
+async function findHandWritten(flow) {
+  const { FlowText } = await import("/ui/elements/builder/flow-text.js");
+  const { allCards } = await import("/ui/elements/builder/steps.js");
+  const { readDuration } = await import("/ui/elements/builder/expressions.js");
+  const { value } = new FlowText(flow);
+  const found = [...JSON.stringify(value).matchAll(/fromdate|todate|mktime|strftime|strptime|\.epoch\b|errors\/timeout/g)].map(([formula]) => formula);
+  if (value.timeout || value.use?.timeouts) found.push("a timeout of the flow");
+  for (const { name, kind, call, main, task, handler } of allCards(value).slice(1)) {
+    const around = allCards(value).filter((outer) => JSON.stringify(outer.task).includes(JSON.stringify({ [name]: task })));
+    // The rows "If it takes longer than" and "If it fails" of a call.
+    const isRow = kind === "call" && readDuration(main.timeout?.after) && (handler || around.some((outer) => outer.handler));
+    const isPlainTime = readDuration(main.wait) || /^\$\{ (\$[\w.]+|"PT\\\(\$settings\.\w+( \/\/ \d+)?\)[HMS]") \}$/.test(main.wait);
+    const isOptional = around.concat({ task }).some((outer) => /\$settings\.workbook/.test(outer.task.if));
+    if (kind === "unknown") found.push(`${name} has no card`);
+    if ((main.timeout || task.timeout) && !isRow) found.push(`${name} has a timeout`);
+    if (kind === "wait" && !isPlainTime) found.push(`${name} computes a time`);
+    if (call.startsWith("sheet.") && !isOptional) found.push(`${name} needs a workbook`);
+  }
+  return found;
+}
+
+test("every current ready flow is made of cards, and needs no workbook, hand-written timeout or formula for a time", async () => {
+  const texts = new Map(["flows", "site-flows", "library/flows"].flatMap((folder) => {
+    return readdirSync(`${ROOT}config/${folder}`).map((file) => [file.replace(".yaml", ""), readFileSync(`${ROOT}config/${folder}/${file}`, "utf8")]);
+  }));
+  const replaced = [...texts.values()].flatMap((text) => /replaces: ([^,}\n]+)/.exec(text)?.[1].match(/(?<=spalla\/)[\w-]+/g) ?? []);
+  const current = [...texts.keys()].filter((name) => !replaced.includes(name) && !FOR_EMERGENCIES.test(name));
+  assert.ok(["visitor", "invitation", "open-door", "booked-visit"].every((name) => current.includes(name)));
+  await builder.open();
+  const found = [];
+  for (const name of current) found.push(...(await ada.evaluate(findHandWritten, texts.get(name))).map((one) => `${name}: ${one}`));
+  assert.deepEqual(found, []);
+  assert.ok((await ada.evaluate(findHandWritten, texts.get("delivery"))).length > 5, "a replaced flow has all of that");
 });
 
 test("every function of the catalogue has a control for each argument, and every word reaches the page", async () => {

@@ -102,7 +102,7 @@ test("the ward admits two visitors at a bed, and the door keeps the visiting hou
   await send(nora, "Send them up");
 
   await atTablet("Cem Silva", "301");
-  await tablet.getByText("All places are taken").waitFor();
+  await tablet.getByText(/All places are taken.*At most 2 at a time/).waitFor();
   await tablet.save("bed-is-full");
   await openVisit("Ben Silva");
   await send(rita, "Sign out");
@@ -119,6 +119,9 @@ test("the ward admits two visitors at a bed, and the door keeps the visiting hou
   await company.staysClosed(WARD, pass, rita);
   await rita.shows("Outside the visiting hours");
   await rita.save("outside-hours");
+  await walkIn("A patient on ward 3", { name: "Dan Early", "field.bed": "302", until: localTime(ZONE, 30) });
+  await rita.getByText(/no visiting hours at this time\. Next visiting hours: .*\d\d:\d\d/).waitFor();
+  await rita.save("next-hours");
   await company.devices[`${WARD}-cards`].event("presented", { card: NURSES_CARD });
   await until("her card opens the ward", async () => company.devices[WARD].openings === 2);
   await setVisitingHours(-60, 180);

@@ -38,16 +38,7 @@ do:
         to: ${ "role:" + $settings.managers }
         question: ${ "May \($entry.carrier) take this out of the building? \($entry.material)" }
         show: [ material, carrier, recipient, returnBy ]
-  - refused:
-      if: .choice != "approve"
-      do:
-        - informCarrier:
-            call: notify.send
-            with:
-              to: ${ "user:" + $entry.carrier }
-              template: material-refused
-              data: { text: '${ "You may not take this out of the building. " + $entry.material }' }
-        - keepRefusal: { call: entry.save-values, with: { values: { outcome: refused } }, then: end }
+  - refused: { if: .choice != "approve", call: entry.save-values, with: { values: { outcome: refused } }, then: end }
   - gate:
       metadata: { spalla/milestone: { title: Waits at the gate, target: P2D, next: Show the material to the guard when you leave. } }
       call: human.task

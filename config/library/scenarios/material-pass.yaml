@@ -46,7 +46,7 @@ when:
 expect:
   status: completed
   output: { outcome: refused }
-  called: [ { function: notify.send, with: { template: material-refused } } ]
+  called: [ { function: notify.send, with: { to: 'user:anna@example.com', template: entry-refused } } ]
 ---
 scenario: 'The manager does not answer: the owner learns of it, and nothing is allowed'
 given:

@@ -81,6 +81,8 @@ pub struct WorkDraft<'a> {
     pub problem: Option<&'a spalla_shared::health::Problem>,
     /// That problem has ended.
     pub is_over: bool,
+    /// It tells a requester that their request was refused.
+    pub is_refused: bool,
     pub is_overdue: bool,
     /// It is an alarm that was reported so much later than it happened.
     pub late_minutes: Option<u64>,

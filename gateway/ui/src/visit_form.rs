@@ -83,33 +83,36 @@ pub(super) struct VisitRefusal {
     pub field: String,
     /// The id of a text, `refused-…`, or a sentence of the API.
     pub reason: String,
+    /// Of the kind of visit, if one of them is the reason.
+    conditions: Value,
 }
 
 impl VisitRefusal {
     /// `text`: what follows `refused-` in the id.
     pub fn new(field: &str, text: &str) -> Self {
-        Self { field: field.into(), reason: format!("refused-{text}") }
+        Self { field: field.into(), reason: format!("refused-{text}"), conditions: Value::Null }
     }
 
     /// The error is for what the person cannot correct in the form.
     pub fn of(refusal: ApiRefusal) -> Result<Self, PageError> {
-        match RefusedField::deserialize(&refusal.details) {
+        let (field, reason) = match RefusedField::deserialize(&refusal.details) {
             // That of a field of the kind.
             Ok(RefusedField { field, reason }) if refusal.details["fields"].is_array() => {
-                Ok(Self { field: format!("field.{field}"), reason: format!("field-{reason}") })
+                (format!("field.{field}"), format!("field-{reason}"))
             }
-            Ok(RefusedField { field, reason }) if reason == RefusedField::FLOW_INPUT => Ok(Self { field, reason: refusal.message }),
-            Ok(RefusedField { field, reason }) => Ok(Self::new(&field, &reason)),
-            Err(_) if refusal.status == 401 => Err(refusal.into()),
-            Err(_) => Ok(Self { field: String::new(), reason: refusal.message }),
-        }
+            Ok(RefusedField { field, reason }) if reason == RefusedField::FLOW_INPUT => (field, refusal.message),
+            Ok(RefusedField { field, reason }) => (field, format!("refused-{reason}")),
+            Err(_) if refusal.status == 401 => return Err(refusal.into()),
+            Err(_) => (String::new(), refusal.message),
+        };
+        Ok(Self { field, reason, conditions: refusal.details["conditions"].clone() })
     }
 
     /// For the template.
     pub fn values(refused: Option<Self>) -> Value {
         refused.map_or_else(
-            || json!({ "field": null, "problem": null }),
-            |refused| json!({ "field": refused.field, "problem": refused.reason }),
+            || json!({ "field": null, "problem": null, "conditions": null }),
+            |refused| json!({ "field": refused.field, "problem": refused.reason, "conditions": refused.conditions }),
         )
     }
 }

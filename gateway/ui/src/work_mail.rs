@@ -1,6 +1,6 @@
 //! The words of the mail about a work item.
 
-use super::translations::text as words;
+use super::translations::{WORDS, text as words};
 use super::{problems, templates, work_titles};
 use minijinja::value::Serde;
 use serde_json::json;
@@ -15,6 +15,7 @@ pub fn write(draft: &WorkDraft) -> (String, String, String) {
     let (title, hint, open) = match draft.problem.map(|problem| problems::write(language, problem)) {
         Some((text, _)) if draft.is_over => (text, say("work-mail-over-hint"), say("need-show")),
         Some((text, next_step)) => (text, next_step, say("need-show")),
+        None if draft.is_refused => (WORDS.library_text(language, draft.title), say("work-mail-refused-hint"), say("need-show")),
         None if draft.is_change => (say("work-mail-change"), say("work-mail-hint"), say("work-mail-link")),
         None => (work_titles::translate(language, draft.title), say("work-mail-hint"), say("work-mail-link")),
     };
@@ -25,6 +26,7 @@ pub fn write(draft: &WorkDraft) -> (String, String, String) {
     let (subject, heading) =
         if draft.is_over { ("work-mail-over-subject", "work-mail-over-heading") } else { ("work-mail-subject", "work-mail-heading") };
     let subject = if draft.is_overdue { "work-mail-overdue-subject" } else { subject };
+    let subject = if draft.is_refused { "work-mail-refused-subject" } else { subject };
     let subject = words(language, subject, &[("title", shortened(&title))]);
     let facts: Vec<(String, &str)> = building.map(|building| (say("visit-building"), building)).into_iter().collect();
     let place: String = facts.iter().map(|(label, value)| format!("{label}: {value}\n\n")).collect::<Vec<_>>().concat();

@@ -69,6 +69,11 @@ export class Builder {
     await until(`“${title}” shows ${problem}`, () => this.card(title).locator(".step-problem", { hasText: problem }).isVisible());
   }
 
+  // Waits for the gateway's findings about the current text.
+  checked() {
+    return this.page.locator("flow-editor").evaluate((editor) => editor.checkAnew());
+  }
+
   // As if it were pasted under "Code".
   write(text) {
     return this.page.locator(".source .CodeMirror").evaluate((editor, pasted) => editor.CodeMirror.setValue(pasted), text);

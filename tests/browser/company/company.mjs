@@ -61,14 +61,19 @@ export class Company {
     this.browser = await Demo.launch();
     for (const site of sites) await this.ready(site);
     this.operator = await this.#logIn(setupLink, "olive@operator.example", sites[0]);
-    await this.operator.exposeFunction("count", (kind) => this.effort[kind]++);
-    await this.operator.addInitScript(() => {
+    await this.countEffort(this.operator);
+  }
+
+  // Adds the clicks and the filled fields of a page to `effort`.
+  async countEffort(page) {
+    await page.exposeFunction("count", (kind) => this.effort[kind]++);
+    await page.addInitScript(() => {
       /* global count */
       addEventListener("click", () => count("clicks"), true);
       const counted = new WeakSet();
       addEventListener("input", ({ target }) => !target.matches("[type=checkbox], [type=radio]") && !counted.has(target) && (counted.add(target), count("fields")), true);
     });
-    await this.operator.reload();
+    await page.reload();
   }
 
   launch(site, args = ["run", "--config", this.sites[site].config]) {

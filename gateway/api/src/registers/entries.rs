@@ -157,6 +157,8 @@ pub struct EntryDetails {
     pub opened_by: String,
     /// The oldest first. A stage can occur several times.
     pub stages: Vec<StageStay>,
+    /// The names of the people and roles whose answer it waits for.
+    pub waits_for: Vec<String>,
     /// What people have changed, the oldest first.
     pub changes: Vec<EntryChangeRow>,
     /// The values of `action` that the caller can use now.

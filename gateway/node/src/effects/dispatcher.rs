@@ -329,6 +329,9 @@ async fn execute_request(context: &ExecutorContext, effect: &Effect, request: &R
             if let Some(about) = spalla_engine::core::work_messages::Message::of(effect) {
                 return Box::pin(super::work_messages::send(context, effect, to, about, until)).await;
             }
+            if let Some(subject) = spalla_engine::registers::refusal_message::subject_of(effect) {
+                return Box::pin(super::refusal_message::send(context, effect, to, subject, until)).await;
+            }
             return Box::pin(notification::send(context, effect, to, template, data, via.as_deref(), until)).await;
         }
         Request::VisitMessage { visit, about, to } => Box::pin(visits::send(context, effect, visit, about, to.as_deref(), until)).await,

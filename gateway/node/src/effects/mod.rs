@@ -27,6 +27,7 @@ mod last_use;
 mod links;
 pub mod mail_server;
 mod notification;
+mod refusal_message;
 mod short_codes;
 #[cfg(test)]
 pub(crate) mod test_support;

@@ -160,6 +160,7 @@ impl WorkItemMail {
             is_change,
             problem: news.map(News::problem),
             is_over: matches!(news, Some(News::IsOver(_))),
+            is_refused: false,
             is_overdue: false,
             late_minutes: crate::open_alarms::happened_at(item).map(|at| item.created_at.since(at).div_ceil(60_000)),
             link,

@@ -62,6 +62,7 @@ pub async fn send(
         is_change: false,
         problem: None,
         is_over: false,
+        is_refused: false,
         is_overdue: item.is_overdue(),
         late_minutes: None,
         link: &link,

@@ -54,6 +54,7 @@ pub fn guest_view(mesh: &State, visit: &Visit, organisation: &str, now: Timestam
         matches!(step.kind, StepKind::Answered | StepKind::Unanswered) || step.kind == StepKind::Admitted && step.subject.is_some()
     });
     let text = |text: &Option<std::sync::Arc<str>>| text.as_ref().map(ToString::to_string);
+    let (from, until) = conditions::within_visiting_hours(mesh, visit).unzip();
     GuestView {
         state: visit.state.as_str().into(),
         kind: journey.kind.as_str().into(),
@@ -62,8 +63,8 @@ pub fn guest_view(mesh: &State, visit: &Visit, organisation: &str, now: Timestam
         company: text(&visit.visitor.company),
         host: visit.host.as_ref().map(|host| mesh.person_name(host)),
         room: visit.room.as_ref().map(|room| mesh.place_title(room)),
-        from: visit.from.map(Time),
-        until: visit.until.map(Time),
+        from: from.or(visit.from).map(Time),
+        until: until.or(visit.until).map(Time),
         daily: journey.is_daily,
         note: text(&journey.note),
         by_car: journey.car.is_some(),

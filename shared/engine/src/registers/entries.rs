@@ -1,7 +1,7 @@
 //! Opens, changes and closes entries.
 
 use super::reports::{announce, audit};
-use super::{clock, questions, values};
+use super::{clock, questions, refusal_message, values};
 use crate::Rejection;
 use crate::core::attachments;
 use crate::core::context::ApplyContext;
@@ -162,6 +162,9 @@ pub(super) fn append_change(context: &mut ApplyContext, id: &InstanceId, change:
 pub(crate) fn flow_ended(context: &mut ApplyContext, id: &InstanceId, status: InstanceStatus, output: &Value) {
     if let Some(entry) = context.state.entry_mut(id) {
         entry.is_refused = output.get("outcome").and_then(Value::as_str) == Some("refused");
+        if entry.is_refused {
+            refusal_message::send(context, id);
+        }
     }
     close(context, id, status, &Actor::flow(id));
 }

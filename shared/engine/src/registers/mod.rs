@@ -15,6 +15,7 @@ pub(crate) mod observations;
 pub mod personal_data;
 pub mod queries;
 pub(crate) mod questions;
+pub mod refusal_message;
 pub(crate) mod remarks;
 pub mod repair;
 mod reports;

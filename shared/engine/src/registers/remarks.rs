@@ -8,52 +8,34 @@ use spalla_shared::id::Actor;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
+#[derive(Default)]
+pub(crate) struct Checks {
+    pub not_ok: Vec<Finding>,
+    pub not_applicable: Vec<Finding>,
+}
+
 /// For an answered work item. Its own audit record has all of this.
-pub(crate) fn add(
-    context: &mut ApplyContext,
-    owner: &Owner,
-    by: &Actor,
-    comment: Option<&Arc<str>>,
-    findings: Vec<Finding>,
-    answers: &Value,
-) {
-    let comment = comment.filter(|comment| !comment.trim().is_empty());
-    if comment.is_none() && findings.is_empty() {
-        return;
-    }
+pub(crate) fn add(context: &mut ApplyContext, owner: &Owner, by: &Actor, comment: Option<&Arc<str>>, checks: Checks, answers: &Value) {
     let Some((id, entry)) = owner.instance().and_then(|instance| context.state.entry_of_instance(instance)) else { return };
     let id = id.clone();
-    let remark = EntryChange {
-        at: context.time_of_day(),
-        by: by.clone(),
-        action: if findings.is_empty() { "comment" } else { "not-ok" }.into(),
-        reason: comment.cloned().unwrap_or_default(),
-        stage: entry.current_stay().map(|stay| stay.stage.clone()),
-        values: Vec::new(),
-        findings,
-    };
+    let stage = entry.current_stay().map(|stay| stay.stage.clone());
+    let Checks { not_ok, not_applicable } = checks;
     // The task may now fail, and whoever decides about that needs its values. If they are refused, so is the task.
-    if !remark.findings.is_empty()
+    if !not_ok.is_empty()
         && owner.instance() == Some(&id)
         && let Some(register) = context.state.registers.get(&entry.register).cloned()
     {
         _ = entries::save(context, &id, &stages::answers_for_fields(&register, answers), by);
     }
-    entries::append_change(context, &id, remark);
-}
-
-/// Before the comment, which gives their reason.
-pub(crate) fn add_skipped(context: &mut ApplyContext, owner: &Owner, by: &Actor, checks: Vec<Finding>) {
-    let entry = owner.instance().filter(|_| !checks.is_empty()).and_then(|instance| context.state.entry_of_instance(instance));
-    let Some((id, entry)) = entry else { return };
-    let remark = EntryChange {
-        at: context.time_of_day(),
-        by: by.clone(),
-        action: "not-applicable".into(),
-        reason: Arc::default(),
-        stage: entry.current_stay().map(|stay| stay.stage.clone()),
-        values: Vec::new(),
-        findings: checks,
-    };
-    entries::append_change(context, &id.clone(), remark);
+    let comment = comment.filter(|comment| !comment.trim().is_empty()).cloned().unwrap_or_default();
+    let action = if not_ok.is_empty() { "comment" } else { "not-ok" };
+    // The comment comes last, because it also gives the reason for what is not applicable.
+    for (action, reason, findings) in [("not-applicable", Arc::default(), not_applicable), (action, comment, not_ok)] {
+        if !reason.is_empty() || !findings.is_empty() {
+            let at = context.time_of_day();
+            let remark =
+                EntryChange { at, by: by.clone(), action: action.into(), reason, stage: stage.clone(), values: Vec::new(), findings };
+            entries::append_change(context, &id, remark);
+        }
+    }
 }

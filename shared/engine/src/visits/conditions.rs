@@ -9,6 +9,7 @@ use crate::doors::rules::{self, Decision};
 use crate::state::State;
 use crate::state::block::Block;
 use crate::state::journey::Journey;
+use crate::state::retention::DAY_MS;
 use crate::state::visit::Visit;
 use spalla_shared::field::FieldType;
 use spalla_shared::id::{DeviceId, PersonId};
@@ -99,6 +100,28 @@ pub fn next_opening(state: &State, visit: &Visit, now: Timestamp) -> Option<Time
         }
     }
     None
+}
+
+/// The booked time without what lies before the first visiting hours in it, and after the last. `None`: there are none, or they differ by day.
+pub fn within_visiting_hours(state: &State, visit: &Visit) -> Option<(Timestamp, Timestamp)> {
+    let (schedule, site) = kind_of(state, visit).ok()??.schedule.as_deref().zip(visit.site.as_ref())?;
+    let hours = Hours::of(state, visit);
+    let mut openings = Vec::new();
+    let mut at = visit.start();
+    for _ in 0..PERIODS_MAX {
+        let Some(start) = next_opening(state, visit, at) else { break };
+        let (booked_start, booked_end) = hours.period(start)?;
+        at = schedules::next_change(state, schedule, site, start).map_or(booked_end, |closing| closing.min(booked_end));
+        if booked_start < at {
+            openings.push((start.max(booked_start), at));
+        }
+    }
+    let (from, until) = (openings.first()?.0, openings.last()?.1);
+    // For a daily visit, the two also stand for the hours of each day.
+    let zone = hours::time_zone(state, visit).rules;
+    let of_day = |at: Timestamp| zone.to_wall(at).0.rem_euclid(DAY_MS.cast_signed());
+    let fits_each_day = openings.iter().all(|(start, end)| [of_day(from), of_day(*start), of_day(*end), of_day(until)].is_sorted());
+    (fits_each_day || !visit.journey.as_ref()?.is_daily).then_some((from, until))
 }
 
 /// Why the pass does not let the visitor through this door at a time of the visit. The number of heads is not known ahead, so it is left out.

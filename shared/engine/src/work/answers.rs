@@ -176,7 +176,7 @@ fn choose(context: &mut ApplyContext, id: &WorkItemId, vote: Vote, quorum: usize
     let answers = (!item.form.ask.is_empty()).then(|| filled.answers.clone());
     let decision = WorkItemData { choice: Some(vote.choice.clone()), answers: answers.clone(), ..WorkItemData::default() };
     record_completion(context, &item, (&vote.by, vote.via), filled, decision);
-    remarks::add(context, &item.owner, &vote.by, vote.comment.as_ref(), Vec::new(), &filled.answers);
+    remarks::add(context, &item.owner, &vote.by, vote.comment.as_ref(), remarks::Checks::default(), &filled.answers);
     let mut output = vote.to_value();
     if let Value::Object(fields) = &mut output {
         let votes = (quorum > 1).then(|| ("votes", Value::array(votes)));
@@ -201,8 +201,8 @@ fn complete(context: &mut ApplyContext, id: &WorkItemId, (by, via): (&Actor, Via
     ];
     let record = WorkItemData { answers: Some(filled.answers.clone()), comment: Some(comment), ..WorkItemData::default() };
     record_completion(context, &item, (by, via), filled, record);
-    remarks::add_skipped(context, &item.owner, by, filled.skipped());
-    remarks::add(context, &item.owner, by, remark.as_ref(), filled.findings(), &filled.answers);
+    let checks = remarks::Checks { not_ok: filled.findings(), not_applicable: filled.skipped() };
+    remarks::add(context, &item.owner, by, remark.as_ref(), checks, &filled.answers);
     trace::record_answer(context, &item.owner, by, "done", via.field());
     let not_ok = filled.not_ok();
     if !not_ok.is_empty() && !item.form.continues_if_not_ok {

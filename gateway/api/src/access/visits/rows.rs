@@ -154,6 +154,19 @@ pub struct VisitKindRow {
     pub missing_paper: Option<String>,
     /// It has visiting hours, and now is outside them.
     pub is_closed: bool,
+    pub conditions: VisitConditions,
+}
+
+/// What a kind of visit allows. A refusal for one of them has this as `conditions` in its details.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+pub struct VisitConditions {
+    /// Visitors at one time.
+    pub heads: Option<u32>,
+    /// The first visiting hours that are not over at the start of the visit, or now if that is later.
+    pub opens_at: Option<Time>,
+    pub closes_at: Option<Time>,
+    /// Of the building.
+    pub time_zone: String,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

@@ -95,7 +95,7 @@ async fn show(app: App, principal: Principal, ShowWorkItem { id }: ShowWorkItem)
         let mut item = state.open_work_item(&id).filter(|item| sight.sees_work_item(&state, item))?.clone();
         let site = state.building_of_work_item(&item);
         if item.form.show.is_empty() && sight.is_asked(&state, &item, site.as_ref()) {
-            item.form.show = approved_values(&state, &item);
+            item.form.show = entry_values(&state, &item);
         }
         Some((group.id().clone(), site, item))
     });
@@ -117,13 +117,17 @@ async fn show(app: App, principal: Principal, ShowWorkItem { id }: ShowWorkItem)
     Ok(WorkItemResponse { data, visit, watch_list, change, may_answer, freshness: app.group.state_freshness() })
 }
 
-/// An approval that names no fields is about all values of its entry, so whoever is asked sees them. Files stay on the page of the entry.
-fn approved_values(state: &State, item: &WorkItem) -> Vec<FormField> {
-    let instance = item.owner.instance().filter(|_| matches!(item.kind, WorkItemKind::Approval { .. }));
+/// What a work item shows that names no fields. An approval is about all values of its entry. A checklist has those that are not personal.
+/// Files stay on the page of the entry.
+fn entry_values(state: &State, item: &WorkItem) -> Vec<FormField> {
+    let is_approval = matches!(item.kind, WorkItemKind::Approval { .. });
+    let has_checklist = matches!(&item.kind, WorkItemKind::Task { checklist, .. } if !checklist.is_empty());
+    let instance = item.owner.instance().filter(|_| is_approval || has_checklist || !item.form.checks.is_empty());
     let Some((_, entry)) = instance.and_then(|instance| state.entry_of_instance(instance)) else { return Vec::new() };
     let fields = state.declared_registers().get(&entry.register).into_iter().flat_map(|register| &register.fields);
     let is_file = |field: &Field| matches!(field.kind, FieldType::Photo | FieldType::Signature | FieldType::File);
-    let shown = fields.filter(|field| !is_file(field) && !entry.value(&field.name).is_null());
+    let filled = fields.filter(|field| !is_file(field) && !entry.value(&field.name).is_null());
+    let shown = filled.filter(|field| is_approval || !field.personal);
     shown.map(|field| FormField { field: field.clone(), value: entry.value(&field.name).clone() }).collect()
 }
 

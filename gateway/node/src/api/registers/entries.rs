@@ -4,6 +4,7 @@ use super::list;
 use super::rights::{Right, Seen};
 use super::rows::Rows;
 use super::selection::{self, Found, Selection};
+use crate::api::access::visits::rows::recipient_name;
 use crate::api::pagination::{self, TimeKey};
 use crate::api::{App, Routes};
 use crate::auth::Principal;
@@ -13,7 +14,7 @@ use spalla_consensus::GroupRef;
 use spalla_engine::registers::repair;
 use spalla_shared::id::{InstanceId, SiteId};
 use spalla_shared::resource::FileId;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Cards in a column.
 const CARDS_MAX: usize = 50;
@@ -139,6 +140,7 @@ async fn show(app: App, principal: Principal, ShowEntry { id }: ShowEntry) -> Re
         entry: rows.row(found),
         opened_by: rows.name(&entry.opened_by),
         stages: entry.stays.iter().map(|stay| rows.stay(stay)).collect(),
+        waits_for: group.as_ref().map(|group| asked_people(&app, group, &found.id)).unwrap_or_default(),
         changes: entry.changes.iter().map(|change| rows.change(entry, change)).collect(),
         actions: Vec::new(),
         earlier_stages: Vec::new(),
@@ -164,4 +166,12 @@ async fn show(app: App, principal: Principal, ShowEntry { id }: ShowEntry) -> Re
     }
     let freshness = group.as_ref().map_or_else(|| app.group.state_freshness(), |group| app.site_freshness(group));
     Ok(Read { data: details, freshness })
+}
+
+fn asked_people(app: &App, group: &GroupRef, id: &InstanceId) -> Vec<String> {
+    let state = group.state().read();
+    let mesh = app.group.state().read();
+    let names: BTreeSet<String> =
+        state.open_work_items_of(id).flat_map(|item| item.recipients()).map(|to| recipient_name(&mesh, to)).collect();
+    names.into_iter().collect()
 }

@@ -66,6 +66,8 @@ fn visiting_hours_hold_at_the_door_and_never_keep_anybody_in() {
     let mut site = hospital();
     arrive(&mut site, VisitKind::WalkIn, "ann", "ward", "1").unwrap();
     assert_eq!(conditions::next_opening(&site.state, visit(&site, "ann").0, site.at), Some(site.at.plus(HOUR)));
+    let shown = conditions::within_visiting_hours(&site.state, visit(&site, "ann").0);
+    assert_eq!(shown, Some((site.at.plus(HOUR), site.at.plus(DAY + 3 * HOUR))), "from the first afternoon to the end of the second");
     let closed = PassRule::Refused(Obstacle::Closed.code());
     for (hours, expected) in [(0, closed), (1, PassRule::InHours), (2, closed), (22, PassRule::InHours)] {
         site.advance(hours * HOUR);

@@ -44,9 +44,13 @@ async fn create(app: App, principal: Principal, CreateVisit { body: new }: Creat
     } else if new.check_in {
         let checked_in = walk_in(&app, id.clone(), booking.clone(), (Proof::Staff, new.id_checked), by.clone()).await;
         if checked_in.as_ref().is_err_and(|refusal| Obstacle::of_message(&refusal.message) == Some(Obstacle::Papers)) {
-            // As an expected visit, it waits for the papers, and security learns of a second try. This fails if there is one already.
+            // As an expected visit, it waits for the papers, and security learns of a second try. A conflict: there is one already.
             let id = derived_id(&format!("{id} papers"));
-            _ = proposals::invite(&app, &site, VisitCommand::Invite { id, booking, repeats: Vec::new(), by }).await;
+            let kept = proposals::invite(&app, &site, VisitCommand::Invite { id, booking, repeats: Vec::new(), by }).await;
+            if let Some(error) = kept.err().filter(|error| error.code != ErrorCode::Conflict) {
+                let message = format!("a paper is missing or has expired, and the visit could not be kept as expected: {}", error.message);
+                return Err(ApiError::new(error.code, message).with_details(RefusedField::new("", "papers-and-not-kept")));
+            }
         }
         checked_in?
     } else {

@@ -3,19 +3,23 @@
 use super::input::refusal;
 use crate::api::{App, field_values};
 use crate::visits::Reception;
-use spalla_api::ApiError;
-use spalla_api::access::visits::booking::RefusedField;
+use serde_json::json;
 use spalla_api::access::visits::buildings::OfferedKind;
-use spalla_api::access::visits::rows::{VisitKindRow, VisitValue};
+use spalla_api::access::visits::rows::{VisitConditions, VisitKindRow, VisitValue};
+use spalla_api::{ApiError, Time};
 use spalla_engine::State;
-use spalla_engine::core::schedules;
+use spalla_engine::command::VisitCommand;
+use spalla_engine::core::{local_time, schedules};
+use spalla_engine::state::journey::VisitAction;
 use spalla_engine::state::visit::Visit;
 use spalla_engine::visits::conditions::Obstacle;
 use spalla_engine::visits::hours;
 use spalla_shared::field::{Field, Locale};
 use spalla_shared::id::SiteId;
 use spalla_shared::resource::KindOfVisit;
+use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
+use std::sync::Arc;
 
 pub(super) fn offered(mesh: &State, kind: &KindOfVisit) -> OfferedKind {
     let team = kind.host().map(|team| mesh.person_name(&team));
@@ -60,12 +64,42 @@ pub(super) fn values(
     Ok(if filled.is_empty() { Value::Null } else { Value::object(filled) })
 }
 
-/// Gives a refusal for a condition of the kind its reason, so that a page can word it.
-pub(super) fn with_reason(error: ApiError) -> ApiError {
-    match Obstacle::of_message(&error.message) {
-        Some(obstacle) => error.with_details(RefusedField::new("", obstacle.code())),
-        None => error,
+/// The kind and the start of the visit that a command is about.
+pub(super) fn subject_of(app: &App, command: &VisitCommand) -> Option<(Arc<str>, Timestamp)> {
+    match command {
+        VisitCommand::Invite { booking, .. } | VisitCommand::WalkIn { booking, .. } => {
+            Some((booking.visit_kind.clone()?, booking.terms.from))
+        }
+        VisitCommand::Act { visits, action, .. } => {
+            let visit = app.visits().find(visits.first()?)?;
+            let from = if let VisitAction::Change(terms) = action { terms.from } else { visit.start() };
+            Some((visit.journey.as_ref()?.visit_kind.clone()?, from))
+        }
+        VisitCommand::Recover { .. } | VisitCommand::Adopt { .. } => None,
     }
+}
+
+/// Gives a refusal for a condition of the kind its reason and that condition, so that a page can word it.
+pub(super) fn explain(app: &App, mut error: ApiError, site: Option<&SiteId>, subject: Option<(Arc<str>, Timestamp)>) -> ApiError {
+    let Some(obstacle) = Obstacle::of_message(&error.message) else { return error };
+    let conditions = subject.map(|(name, from)| conditions(app, &name, site, from)).unwrap_or_default();
+    match (obstacle, conditions.heads, conditions.opens_at) {
+        (Obstacle::Full, Some(heads), _) => error.message = format!("{} (the limit is {heads})", error.message),
+        (Obstacle::Closed, _, Some(opens_at)) => error.message = format!("{} (the next begin at {opens_at})", error.message),
+        _ => {}
+    }
+    error.with_details(json!({ "field": "", "reason": obstacle.code(), "conditions": conditions }))
+}
+
+fn conditions(app: &App, name: &str, site: Option<&SiteId>, from: Timestamp) -> VisitConditions {
+    let mesh = app.group.state().read();
+    let Some((kind, site)) = mesh.visit_kind(name).zip(site) else { return VisitConditions::default() };
+    let at = from.max(app.group.time_of_day().now);
+    let schedule = kind.schedule.as_deref().unwrap_or_default();
+    let next_change = |at| schedules::next_change(&mesh, schedule, site, at);
+    let opens_at = if schedules::is_on(&mesh, schedule, site, at) { Some(at) } else { next_change(at) };
+    let time_zone = local_time::of_site(&mesh, site).name.to_string();
+    VisitConditions { heads: kind.heads, opens_at: opens_at.map(Time), closes_at: opens_at.and_then(next_change).map(Time), time_zone }
 }
 
 pub(super) fn row(app: &App, mesh: &State, visit: &Visit, shows_personal: bool) -> Option<VisitKindRow> {
@@ -92,5 +126,6 @@ pub(super) fn row(app: &App, mesh: &State, visit: &Visit, shows_personal: bool) 
         obstacle: obstacle.map(|obstacle| obstacle.code().into()),
         missing_paper: missing_paper.flatten(),
         is_closed: schedule.is_some_and(|(schedule, site)| !schedules::is_on(mesh, schedule, site, now)),
+        conditions: conditions(app, name, visit.site.as_ref(), visit.start()),
     })
 }

@@ -1,5 +1,6 @@
 //! Chooses the group for a command about visits: the building if it can be reached, else the mesh group, which passes it on.
 
+use super::kinds;
 use crate::api::{App, propose_to};
 use spalla_api::access::visits::rows::VisitChanged;
 use spalla_api::{ApiError, Data, ErrorCode};
@@ -73,7 +74,9 @@ pub async fn propose(
     id: Option<&InstanceId>,
     command: VisitCommand,
 ) -> Result<Data<VisitChanged>, ApiError> {
-    let (receipt, accepted) = propose_to(group, Command::Visit(Box::new(command))).await.map_err(super::kinds::with_reason)?;
+    let subject = kinds::subject_of(app, &command);
+    let proposed = propose_to(group, Command::Visit(Box::new(command))).await;
+    let (receipt, accepted) = proposed.map_err(|error| kinds::explain(app, error, site, subject))?;
     let id = match (&accepted, id) {
         (Accepted::Visit { id }, _) | (_, Some(id)) => id.clone(),
         _ => return Err(ApiError::internal("the register did not name the visit")),
