@@ -107,6 +107,8 @@ pub struct WorkDraft<'a> {
     pub problem: Option<&'a spalla_shared::health::Problem>,
     /// That problem has ended.
     pub is_over: bool,
+    /// It tells a requester that their request was refused.
+    pub is_refused: bool,
     pub is_overdue: bool,
     /// It is an alarm that happened at this time, in RFC 3339.
     pub alarm_at: Option<&'a str>,

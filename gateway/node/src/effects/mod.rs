@@ -29,6 +29,7 @@ mod links;
 pub mod mail_server;
 pub mod messenger;
 mod notification;
+mod refusal_message;
 pub mod roll_call_links;
 mod short_codes;
 #[cfg(test)]

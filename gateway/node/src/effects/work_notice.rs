@@ -119,6 +119,7 @@ impl<'a> WorkNotice<'a> {
             is_change: self.is_change,
             problem: self.problem,
             is_over: self.is_over,
+            is_refused: false,
             is_overdue: self.item.is_overdue(),
             alarm_at: alarm_at.as_deref(),
             time_zone: &self.time_zone,
