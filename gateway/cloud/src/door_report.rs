@@ -35,7 +35,8 @@ impl DoorReport {
     }
 
     pub fn has_fire_release(&self) -> bool {
-        self.modes.as_ref().is_some_and(|modes| !modes.releases.is_empty())
+        let mut releases = self.modes.iter().flat_map(|modes| &modes.releases);
+        releases.any(|release| release.plan.as_ref().is_none_or(|plan| plan.is_fire))
     }
 
     /// Whether it has doors, and all have confirmed a lockdown.

@@ -149,7 +149,7 @@ fn is_in_other_area(mesh: &State, seen: &LastSeen, areas: &[&str]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use spalla_engine::state::visit::{VisitState, Visitor};
+    use spalla_engine::state::visit::{Visit, VisitState, Visitor};
     use spalla_shared::id::GroupId;
     use spalla_shared::resource::Person;
     use std::sync::Arc;
