@@ -35,7 +35,7 @@ test("an open page counts new work, and a suspected fire does not hide a confirm
   assert.ok(await gus.isHidden("#work-count"));
   await company.devices["mill/panel"].event("fire-confirmed", { id: "fire" });
   await gus.locator("#work-count").waitFor();
-  await gus.locator(".alarm-bar strong", { hasText: "Fire" }).waitFor();
+  await gus.locator(".alarm-bar[data-title=Fire]").waitFor();
   await company.devices["mill/panel"].event("fire-suspected", { id: "smoke" });
   await greta.open("/doors");
   await greta.shows("Fire suspected");
