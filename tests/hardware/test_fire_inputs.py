@@ -172,7 +172,8 @@ class FireInputs(Case):
 
     def test_only_the_alarm_codes_of_a_chosen_panel_are_a_fire(self):
         gateway, panel = self.gateway, dc09_msg("1234", receiver=0, line=0)
-        gateway.apply(device("sia", "sia-fire-panel", {"account": "1234", "source": "127.0.0.1", "encryption": "none"}), plan("sia", zone=7))
+        parameters = {"account": "1234", "source": "127.0.0.1", "encryption": "none"}
+        gateway.apply(device("sia", "sia-fire-panel", parameters), plan("sia", zone=7))
         gateway.await_mirror()
         gateway.await_status("no-message", "sia")
         fires = ["FA", "FM", "KA", "SA", *(f"111{digit}" for digit in range(8))]

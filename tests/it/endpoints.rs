@@ -59,6 +59,7 @@ fn only_daily_operation_needs_no_signature_from_the_cloud_and_a_responder_does_l
         let Some(path) = endpoint.path.strip_prefix("/api/v1") else { continue };
         let expected = match path {
             "/instances" | "/work-items/{id}/complete" | "/sites/{site}/alarms/{id}/handling" => FromCloud::Response,
+            "/sites/{site}/emergencies" | "/sites/{site}/emergencies/{plan}/end" => FromCloud::Response,
             "/visits" | "/visit-lists" | "/visits/{id}/change" | "/visits/{id}/cancel" => FromCloud::Operation,
             "/registers/{name}/entries" => FromCloud::Operation,
             _ => FromCloud::Signed,

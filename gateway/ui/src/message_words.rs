@@ -21,6 +21,8 @@ pub fn emergency(draft: &EmergencyDraft) -> (String, String) {
     let mut lines: Vec<String> = text.map(|text| WORDS.library_text(language, text)).into_iter().collect();
     if must_leave {
         lines.push(words(language, "message-no-lift", &[]));
+    } else if draft.is_inside && text.is_none() {
+        lines.push(words(language, "guidance-lockdown", &[]));
     }
     lines.extend(muster_point.map(|point| words(language, "message-muster-point", &[("point", point.to_owned())])));
     (title, lines.join("\n"))
@@ -68,7 +70,11 @@ mod tests {
             ),
             (EmergencyDraft { is_drill: true, is_inside: false, ..fire }, "Drill: Fire: Plant", ""),
             (EmergencyDraft { was_drill: true, areas: &areas, text: Some("Stay."), ..fire }, "Not a drill: Fire: Ward 3, Plant", "Stay."),
-            (EmergencyDraft { title: "Infant alarm", is_fire: false, ..fire }, "Infant alarm: Plant", ""),
+            (
+                EmergencyDraft { title: "Infant alarm", is_fire: false, ..fire },
+                "Infant alarm: Plant",
+                "Follow the instructions of the staff.",
+            ),
         ] {
             assert_eq!(emergency(&draft), (title.to_owned(), text.to_owned()));
         }

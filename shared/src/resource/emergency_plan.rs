@@ -1,4 +1,4 @@
-//! An emergency plan: what starts it, what the doors of its building do, who is told what, whose roll call is taken, and who ends it.
+//! An emergency plan: what starts it, what the doors of its building do, who gets which text, whose roll call is taken, and who ends it.
 
 use super::Declaration;
 use crate::event::{DEVICE_EVENTS, Event};

@@ -67,7 +67,6 @@ pub const FILTERED: &[(&str, &str)] = &[
     ("ListPassages", "/access/passages"),
     ("ListAreas", "/areas"),
     ("ListEmergencies", "/emergencies"),
-    ("ListRollCalls", "/muster"),
     ("ShowArea", "/areas/gates"),
     ("ListPools", "/pools"),
     ("ShowPool", "/pools/lockers"),
@@ -186,7 +185,7 @@ pub const DECLARED: &str = "
 pub const SHARED: &str = "
     ListBlocks ListWatchEntries AddWatchEntry ListSchedules ListHolidayCalendars ListAccessGroups ListGroupMembers ListDepartments
     ListEmergencyPlans ListDuties ListRegisters ShowRegister ListPeople ListHeldRoles ListRoles ListFlows DrawFlow ShowFlowSource
-    CheckFlow ListLibrary ShowLibraryItem ListPolicies ShowPolicy ListConnectors
+    ListRollCalls CheckFlow ListLibrary ShowLibraryItem ListPolicies ShowPolicy ListConnectors
     ListDeviceTypes ShowDeviceAuthority ShowOverview ListProblems
     ShowOrganisation ShowBrand ShowLogo ListCertificates ShowMesh ShowStateDigest ShowGatewayStatus CheckHealth CheckReadiness ShowMetrics
     CheckDoorReadiness UploadAttachment ShowAttachment UploadLinkAttachment ShowLinkAttachment

@@ -247,8 +247,11 @@ async fn an_evacuation_message_reaches_everybody_or_names_them(node: &Node, gus:
     let panel = Device::connect(&login, Version::V5).await;
     panel.publish_event("fire-confirmed", &json!({ "id": "fire" })).await.expect("acknowledged");
 
-    let message = mail.message_to("anna@example.com").await;
-    assert!(message.contains("Subject: Fire alarm: leave the building now") && message.contains("Head office"), "{message}");
+    let message = until("the mail of the fire follows that of the lockdown", async || {
+        Some(mail.message_to("anna@example.com").await).filter(|message| message.contains("Subject: Fire alarm: leave the building now"))
+    })
+    .await;
+    assert!(message.contains("Head office"), "{message}");
     mail.message_to("gus@example.com").await;
     let last = format!("Worker {:04}", WITHOUT_ADDRESS - 1);
     let list = until("all who were not reached are recorded", async || {

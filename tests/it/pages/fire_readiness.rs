@@ -180,9 +180,12 @@ async fn a_mesh_with_the_flows_is_offered_plans_and_changes_to_them_outside_an_e
     let refused = node.api.post("/emergency-plans/change-over", &json!({})).await;
     assert!(refused.status == 409 && refused.text.contains("an emergency is in force"), "{}", refused.text);
     assert!(node.cli_async(&["door-mode", "end-lockdown", "hq", "--reason", "Gone"]).await.status.success());
-    until("the change is offered again", async || (!olga.page(PAGE).await.contains("An emergency is in force")).then_some(())).await;
-    olga.post(PAGE, PAGE, &[]).await;
-    assert!(!olga.page("/settings/emergency-plans").await.contains(OFFER));
+    let after = until("the mesh knows that the lockdown has ended", async || {
+        Some(olga.post(PAGE, PAGE, &[]).await).filter(|shown| !shown.text.contains("emergency is in force"))
+    })
+    .await;
+    assert!(after.location.ends_with("done=changed-to-plans"), "{}", after.text);
+    until("the offer has gone", async || (!olga.page("/settings/emergency-plans").await.contains(OFFER)).then_some(())).await;
     wait_for(&olga, "/setup/fire", PROMISE).await;
 
     let login = declare_device(node, json!({ "id": "hq/fire-panel", "profile": "fire-panel" })).await;

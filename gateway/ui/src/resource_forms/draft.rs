@@ -7,7 +7,7 @@
 use super::field::{Reasons, set};
 use super::layout::{self, Layout};
 use super::subject::Subject;
-use super::{emergency_plan, plan_preview, register};
+use super::{emergency_plan, lookups, plan_preview, register};
 use crate::access::editor::{Typed, exists, name_of};
 use crate::client::Client;
 use crate::error::ApiRefusal;
@@ -61,7 +61,7 @@ impl Draft {
                 }
             }
             Err(refusal) if refusal.status == 404 && subject == Subject::Roles => {
-                draft.form = json!(layout::roles(client).await?.into_iter().find(|role| role.name == name).ok_or(refusal)?);
+                draft.form = json!(lookups::roles(client).await?.into_iter().find(|role| role.name == name).ok_or(refusal)?);
             }
             Err(refusal) if refusal.status == 404 && subject.part().is_some() => {}
             Err(refusal) => return Err(refusal),
@@ -89,7 +89,7 @@ impl Draft {
             self.text = Some(spalla_shared::yaml::text(&self.subject.fold(self.form.clone(), &name)));
         }
         if self.is_saved && self.subject.part().is_none() && self.subject != Subject::Connections {
-            self.form["title"] = json!(layout::shown_title(&self.form));
+            self.form["title"] = json!(lookups::shown_title(&self.form));
         }
         let layout = Layout::of(client, self.subject, &self.form, self.name.is_none()).await?;
         if let Some(name) = self.name.as_deref().filter(|_| self.subject == Subject::EmergencyPlans && !as_yaml) {
@@ -215,7 +215,7 @@ impl Draft {
             }
         }
         // A default role is not declared, but a new one must not replace it.
-        if self.subject == Subject::Roles && self.name.is_none() && layout::roles(client).await?.iter().any(|role| role.name == name) {
+        if self.subject == Subject::Roles && self.name.is_none() && lookups::roles(client).await?.iter().any(|role| role.name == name) {
             refused.push(("title".into(), "form-why-taken"));
         }
         let mut secret = None;
@@ -300,7 +300,7 @@ impl Draft {
         let mut values = json!({
             "subject": subject, "kind": subject.kind(), "list": subject.address(), "action": subject.form_address(name.as_deref()),
             "name": name, "version": self.version, "is_saved": self.is_saved, "is_part": subject.part().is_some(), "form": form,
-            "title": layout::shown_title(form), "sections": sections.collect::<Vec<_>>(), "text": self.text, "reasons": reasons,
+            "title": lookups::shown_title(form), "sections": sections.collect::<Vec<_>>(), "text": self.text, "reasons": reasons,
             "problem": self.problem, "connector": layout.connector, "permission": subject.permission(), "secret": null,
             "preview": self.preview,
             "login": layout.login.map(|login| json!({ "name": login.name(), "fields": login.fields() })),

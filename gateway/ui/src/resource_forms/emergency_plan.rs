@@ -2,14 +2,12 @@
 
 use super::field::Control::{Check, Checks, Number, Paragraph, Radio, Select, Text};
 use super::field::{Field, set};
-use super::plan_choices::PlanChoices;
+use super::plan_choices::{EVERY_DEVICE, PlanChoices, output_value, trigger_value};
 use serde_json::{Value, json};
 use spalla_shared::resource::EmergencyPlan;
 
 const MODES: [&str; 3] = ["lock", "release", "leave"];
 const CHANNELS: [&str; 4] = ["push", "chat", "text", "mail"];
-/// In place of the device of an output.
-const EVERY_DEVICE: &str = "*";
 
 pub fn sections(title: Field, form: &Value, choices: PlanChoices) -> Vec<(&'static str, Vec<Field>)> {
     let name = form["name"].as_str().unwrap_or_default();
@@ -64,15 +62,6 @@ pub fn name_at_site(form: &Value, name: &str) -> String {
         Some(site) if EmergencyPlan::site_of(name).is_none() => format!("{site}/{name}"),
         _ => name.to_owned(),
     }
-}
-
-pub fn trigger_value(device: &str, event: &str) -> String {
-    format!("{device} {event}")
-}
-
-/// `None`: every device that has the command.
-pub fn output_value(device: Option<&str>, command: &str) -> String {
-    format!("{} {command}", device.unwrap_or(EVERY_DEVICE))
 }
 
 /// The usual mistakes, each with its field and its text. The API refuses them too, in the terms of the document.

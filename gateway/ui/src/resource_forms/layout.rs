@@ -4,6 +4,7 @@ use super::emergency_plan;
 use super::field::Control::{Check, Checks, Date, Flag, Lines, Member, Number, Radio, Select, Text, Time};
 use super::field::{Choice, Field, escape};
 use super::login::Login;
+use super::lookups::{documents, door_title, doors, roles, shown_title, sites};
 use super::monitor;
 use super::plan_choices::PlanChoices;
 use super::register;
@@ -12,11 +13,10 @@ use super::visit_kind;
 use crate::client::{Client, ROWS_PER_REQUEST};
 use crate::error::ApiRefusal;
 use serde_json::{Value, json};
-use spalla_api::devices::list::{DeviceQuery, DeviceRow, ListDevices};
+use spalla_api::devices::list::DeviceRow;
 use spalla_api::devices::monitors::ListSeries;
-use spalla_api::people::sessions::{ListRoles, RoleRow};
 use spalla_api::registers::list::ShowRegister;
-use spalla_api::resources::declarations::{ListDocuments, ShowResource};
+use spalla_api::resources::declarations::ShowResource;
 use spalla_api::systems::connectors::{ConnectorLogin, ConnectorRow, ListConnectors};
 use spalla_api::{ErrorCode, PageQuery};
 use spalla_shared::connector::NO_SECRET;
@@ -328,14 +328,6 @@ async fn roles_of_groups(client: &Client) -> Result<Field, ApiRefusal> {
     Ok(Field::table("/roles", vec![Field::at("/group", Text), Field::at("/role", Select).choices("role", choices.map(Choice::of))]))
 }
 
-pub async fn sites(client: &Client) -> Result<Vec<Choice>, ApiRefusal> {
-    let sites = client.me().await?.sites.into_iter().map(|site| {
-        let title = site.title.filter(|title| !title.is_empty()).unwrap_or_else(|| site.name.to_string());
-        Choice::titled(site.name.to_string(), title)
-    });
-    Ok(sites.collect())
-}
-
 /// Of the flow of a register. None for a new one, and for one whose entries the person does not see.
 async fn stages(client: &Client, form: &Value) -> Vec<Choice> {
     let Some(name) = form["name"].as_str() else { return Vec::new() };
@@ -354,29 +346,4 @@ async fn door_choices(client: &Client) -> Result<Vec<Choice>, ApiRefusal> {
         Choice { detail: site.and_then(|site| site.label.clone()), ..Choice::titled(door.id.as_str(), door_title(&door)) }
     };
     Ok(doors(client).await?.into_iter().map(choice).collect())
-}
-
-pub async fn doors(client: &Client) -> Result<Vec<DeviceRow>, ApiRefusal> {
-    let query = |after| DeviceQuery { kind: Some("door".into()), limit: Some(ROWS_PER_REQUEST), after, ..DeviceQuery::default() };
-    Ok(client.all(|after| ListDevices { query: query(after) }).await?.data)
-}
-
-pub fn door_title(door: &DeviceRow) -> String {
-    if door.title.is_empty() { sentence_case(door.id.name()) } else { door.title.clone() }
-}
-
-pub async fn roles(client: &Client) -> Result<Vec<RoleRow>, ApiRefusal> {
-    Ok(client.all(|after| ListRoles { query: PageQuery { limit: None, after } }).await?.data)
-}
-
-pub async fn documents(client: &Client, kind: &str) -> Result<Vec<Value>, ApiRefusal> {
-    let query = |after| PageQuery { limit: Some(ROWS_PER_REQUEST), after };
-    Ok(client.all(|after| ListDocuments { kind: kind.into(), query: query(after) }).await?.data)
-}
-
-/// The title of a document, or else its name in words.
-pub fn shown_title(document: &Value) -> String {
-    let name = document["name"].as_str().unwrap_or_default();
-    let title = document["title"].as_str().filter(|title| !title.is_empty());
-    title.map_or_else(|| sentence_case(name.strip_prefix(Area::ROOM_PREFIX).unwrap_or(name)), str::to_owned)
 }

@@ -9,6 +9,7 @@ mod emergency_plan;
 mod field;
 mod layout;
 mod login;
+mod lookups;
 mod monitor;
 mod plan_choices;
 mod plan_preview;
@@ -17,7 +18,7 @@ mod subject;
 mod visit_kind;
 
 pub use draft::Draft;
-pub use layout::roles;
+pub use lookups::roles;
 pub use subject::Subject;
 
 use crate::access::editor::Typed;
@@ -85,18 +86,18 @@ pub fn routes() -> Router<Ui> {
 async fn list(subject: Subject, client: Client) -> Result<Response, PageError> {
     let query = |after| PageQuery { limit: None, after };
     let rows = match subject {
-        Subject::Roles => json!(layout::roles(&client).await?),
+        Subject::Roles => json!(lookups::roles(&client).await?),
         Subject::Policies => json!(client.all(|after| ListPolicies { query: query(after) }).await?.data),
         Subject::Webhooks => json!(client.all(|after| ListWebhooks { query: query(after) }).await?.data),
         Subject::Clients => json!(client.all(|after| ListServiceClients { query: query(after) }).await?.data),
         _ => json!(own_documents(subject, &client).await?),
     };
     let row =
-        |row: &Value| json!({ "title": layout::shown_title(row), "address": subject.form_address(row["name"].as_str()), "resource": row });
+        |row: &Value| json!({ "title": lookups::shown_title(row), "address": subject.form_address(row["name"].as_str()), "resource": row });
     let mut rows: Vec<Value> = rows.as_array().into_iter().flatten().map(row).collect();
     rows.sort_by_cached_key(|row| row["title"].as_str().map(str::to_lowercase));
-    let doors = if subject.kind() == "area" { layout::doors(&client).await? } else { Vec::new() };
-    let doors: Map<_, _> = doors.iter().map(|door| (door.id.to_string(), json!(layout::door_title(door)))).collect();
+    let doors = if subject.kind() == "area" { lookups::doors(&client).await? } else { Vec::new() };
+    let doors: Map<_, _> = doors.iter().map(|door| (door.id.to_string(), json!(lookups::door_title(door)))).collect();
     let areas =
         if matches!(subject, Subject::Areas) { client.all(|after| ListAreas { query: query(after) }).await?.data } else { Vec::new() };
     let unconfirmed: Vec<String> = areas.into_iter().filter(|area| area.awaits_confirmation).map(|area| area.name).collect();
@@ -117,7 +118,7 @@ async fn export(subject: Subject, client: Client) -> Result<Response, PageError>
 }
 
 async fn own_documents(subject: Subject, client: &Client) -> Result<Vec<Value>, PageError> {
-    let all = layout::documents(client, subject.kind()).await?.into_iter();
+    let all = lookups::documents(client, subject.kind()).await?.into_iter();
     Ok(all.filter(|document| subject.includes(document["name"].as_str().unwrap_or_default())).collect())
 }
 

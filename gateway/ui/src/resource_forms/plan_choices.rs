@@ -1,8 +1,7 @@
 //! What the form of an emergency plan offers: the areas, devices, roles, groups and people of the mesh, with their titles.
 
-use super::emergency_plan::{output_value, trigger_value};
 use super::field::Choice;
-use super::layout::{self, documents, shown_title};
+use super::lookups::{self, documents, shown_title};
 use crate::client::{Client, ROWS_PER_REQUEST};
 use crate::error::ApiRefusal;
 use crate::translations;
@@ -18,6 +17,17 @@ use std::collections::BTreeSet;
 
 /// With more people, a message goes to roles, and to the people that the plan names already.
 const PEOPLE_MAX: usize = 200;
+/// In place of the device of an output.
+pub const EVERY_DEVICE: &str = "*";
+
+pub fn trigger_value(device: &str, event: &str) -> String {
+    format!("{device} {event}")
+}
+
+/// `None`: every device that has the command.
+pub fn output_value(device: Option<&str>, command: &str) -> String {
+    format!("{} {command}", device.unwrap_or(EVERY_DEVICE))
+}
 
 #[derive(Default)]
 pub struct PlanChoices {
@@ -43,7 +53,7 @@ struct Labels<'a> {
 
 impl PlanChoices {
     pub async fn read(client: &Client, form: &Value) -> Result<Self, ApiRefusal> {
-        let sites = layout::sites(client).await?;
+        let sites = lookups::sites(client).await?;
         let own_site = EmergencyPlan::site_of(form["name"].as_str().unwrap_or_default());
         let labels = Labels { language: &client.language, sites: &sites, own_site };
         // People who see only some buildings get none.
@@ -84,7 +94,7 @@ impl PlanChoices {
         let declared_titles = client.me().await?.role_titles;
         let mut on_duty = Vec::new();
         self.recipients.push(Choice::titled(EmergencyPlan::INSIDE, labels.text("plan-to-inside", &[])));
-        for role in layout::roles(client).await? {
+        for role in lookups::roles(client).await? {
             let title = declared_titles.get(&role.name).cloned().unwrap_or_else(|| labels.default_role(&role.name));
             self.roles.push(Choice::titled(role.name.as_str(), &title));
             self.admitted.push(Choice::titled(format!("role:{}", role.name), &title));
@@ -139,7 +149,7 @@ impl Labels<'_> {
     }
 
     fn device(&self, device: &DeviceRow) -> String {
-        self.at(device.site.as_str(), layout::door_title(device))
+        self.at(device.site.as_str(), lookups::door_title(device))
     }
 
     fn triggers(&self, device: &DeviceRow, kind: &DeviceType) -> Vec<Choice> {

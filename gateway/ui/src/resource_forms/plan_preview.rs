@@ -1,6 +1,6 @@
 //! What an emergency plan would do with each door, for the macro `preview` of `parts/plans.html`.
 
-use super::layout;
+use super::lookups;
 use crate::client::Client;
 use crate::error::ApiRefusal;
 use serde_json::{Value, json};
@@ -29,7 +29,7 @@ pub async fn read(client: &Client, document: &Value) -> Result<Value, ApiRefusal
 
 /// The buildings that the person sees, except those with a plan of their own under this name.
 async fn following_sites(client: &Client, document: &Value) -> Result<Vec<String>, ApiRefusal> {
-    let plans = layout::documents(client, "emergency-plan").await?;
+    let plans = lookups::documents(client, "emergency-plan").await?;
     let name = document["name"].as_str().unwrap_or_default();
     let has_own = |site: &str| plans.iter().any(|plan| plan["name"] == format!("{site}/{name}"));
     let sites = client.me().await?.sites.into_iter().filter(|site| !site.is_off_limits && !site.is_witness).map(|site| site.name);

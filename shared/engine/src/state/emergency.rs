@@ -61,7 +61,7 @@ pub enum Purpose {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct StandIn {
     pub doors: BTreeMap<DeviceId, Release>,
-    /// The people have been told, and the all-clear is asked for.
+    /// The messages have been sent, and the all-clear is asked for.
     pub is_announced: bool,
     /// The work item with the doors that have not confirmed the release.
     pub task: Option<WorkItemId>,

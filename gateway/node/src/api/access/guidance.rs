@@ -25,7 +25,7 @@ const PASSAGE_AGE_MAX_MS: u64 = 12 * 60 * 60 * 1000;
 const LINK_PERIOD_MS: i64 = 60 * 60 * 1000;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Whereabouts {
+enum Presence {
     Inside,
     InAnotherBuilding,
     Unknown,
@@ -38,8 +38,8 @@ pub(crate) fn of_caller(app: &App, principal: &Principal) -> Vec<Guidance> {
     let mut found = Vec::new();
     for emergency in gravest_emergency::by_site(in_force(app)).into_values() {
         let site = &emergency.site;
-        let whereabouts = principal.person().map_or(Whereabouts::Unknown, |person| whereabouts(app, site, person));
-        let may_be_there = principal.person().is_some() && (emergency.is_fire || whereabouts == Whereabouts::Inside);
+        let presence = principal.person().map_or(Presence::Unknown, |person| presence_of(app, site, person));
+        let may_be_there = principal.person().is_some() && (emergency.is_fire || presence == Presence::Inside);
         if !own.contains(Some(site)) && !may_be_there {
             continue;
         }
@@ -49,20 +49,20 @@ pub(crate) fn of_caller(app: &App, principal: &Principal) -> Vec<Guidance> {
             guidance.reader = Reader::Responder;
         } else if may(Verb::View) && may(Verb::Muster) && guidance.has_roll_call {
             guidance.reader = Reader::Warden;
-        } else if whereabouts == Whereabouts::InAnotherBuilding {
+        } else if presence == Presence::InAnotherBuilding {
             guidance.reader = Reader::Away;
         }
         if let Some(person) = principal.person() {
             add_answer(app, &mut guidance, person);
         }
-        found.push((whereabouts, guidance));
+        found.push((presence, guidance));
     }
     // Pages unfold only the first, so neither a drill nor a building that the person has left may cover one that they must leave.
-    found.sort_by_key(|(whereabouts, one)| {
+    found.sort_by_key(|(presence, one)| {
         let is_unconcerned = matches!(one.reader, Reader::Away | Reader::Bystander);
         let is_done = one.reader == Reader::Occupant && one.state.as_deref() == Some("safe");
         let is_foreign = !own.contains(Some(&one.site));
-        let distance = (*whereabouts != Whereabouts::Inside, is_foreign, one.site != app.config.site);
+        let distance = (*presence != Presence::Inside, is_foreign, one.site != app.config.site);
         (is_unconcerned, is_done, one.is_drill, one.kind != EmergencyKind::Fire, distance)
     });
     found.into_iter().map(|(_, guidance)| guidance).collect()
@@ -86,7 +86,7 @@ pub(crate) fn of_visitor(app: &App, id: &InstanceId, visit: &Visit) -> Option<Gu
     let site_group = app.loaded_group(&GroupId::of_site(&guidance.site)).ok().filter(|group| group.state().read().visit(id).is_some());
     let person = person_of_visit(&site_group.as_ref().unwrap_or(&app.group).state().read(), id, visit);
     add_answer(app, &mut guidance, &person);
-    let is_on_roll_call = guidance.state.is_some() || whereabouts(app, &guidance.site, &person) == Whereabouts::Inside;
+    let is_on_roll_call = guidance.state.is_some() || presence_of(app, &guidance.site, &person) == Presence::Inside;
     // Whoever has left since the alarm still has to answer.
     let has_left_since = visit.arrived_at.is_some() && visit.changed_at >= guidance.since.0;
     if !visit.state.is_present() && !is_on_roll_call && !has_left_since {
@@ -154,7 +154,7 @@ fn add_answer(app: &App, guidance: &mut Guidance, person: &PersonId) {
     guidance.state = own_row(app, site, person).ok().flatten().and_then(|row| row.mark).map(|mark| mark.state);
 }
 
-fn whereabouts(app: &App, site: &SiteId, person: &PersonId) -> Whereabouts {
+fn presence_of(app: &App, site: &SiteId, person: &PersonId) -> Presence {
     let mut known = Known::of_person(&app.group.state().read(), site, person);
     let mut now = app.group.now();
     if let Ok(replica) = app.loaded_group(&GroupId::of_site(site)) {
@@ -162,10 +162,10 @@ fn whereabouts(app: &App, site: &SiteId, person: &PersonId) -> Whereabouts {
         (known, now) = (known.merge(local, offset_between(&replica, &app.group)), replica.now());
     }
     if known.people_at(site).next().is_some() {
-        return Whereabouts::Inside;
+        return Presence::Inside;
     }
     match known.seen.get(person) {
-        Some(seen) if seen.inside && seen.site != *site && now.since(seen.at) <= PASSAGE_AGE_MAX_MS => Whereabouts::InAnotherBuilding,
-        _ => Whereabouts::Unknown,
+        Some(seen) if seen.inside && seen.site != *site && now.since(seen.at) <= PASSAGE_AGE_MAX_MS => Presence::InAnotherBuilding,
+        _ => Presence::Unknown,
     }
 }

@@ -27,14 +27,16 @@ const TITLE_LEN_MAX: usize = 200;
 /// Browsers show no more buttons.
 const ANSWERS_MAX: usize = 2;
 
+/// With the value that they were made from. They keep their signed tokens.
+type KeptKeys = ([u8; 32], Arc<PushKeys>);
+
 /// Cheap to clone.
 #[derive(Clone)]
 pub struct Push {
     pub client: PushClient,
     secret: BadgeKey,
     mesh: GroupRef,
-    /// With the value that they were made from. They keep their signed tokens.
-    keys: Arc<Mutex<Option<([u8; 32], Arc<PushKeys>)>>>,
+    keys: Arc<Mutex<Option<KeptKeys>>>,
 }
 
 impl Push {

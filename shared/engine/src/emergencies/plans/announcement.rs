@@ -27,7 +27,7 @@ pub fn is_of_plan(effect: &Effect) -> bool {
     matches!((&effect.owner, &effect.request), (Owner::Detached, Request::Notify { template, .. }) if **template == *TEMPLATE)
 }
 
-/// `was_drill`: people have been told of a drill, and may take this for a part of it.
+/// `was_drill`: people have heard of a drill, and may take this for a part of it.
 pub(super) fn announce_start(context: &mut ApplyContext, id: &str, was_drill: bool) {
     let Some(running) = context.state.emergencies.get(id).cloned() else { return };
     record(context, &running, AuditAction::EmergencyStarted, &running.by, running.reason.as_ref());

@@ -21,7 +21,7 @@ const AREAS: [&str; 2] = ["west", "east"];
 const WARD: &str = "
 { kind: area, name: ward, doors: [ hq/door-1 ] }
 ---
-{ kind: emergency-plan, name: hq/infant, doors: [ { area: ward, mode: lock } ], admits: [ 'role:midwife' ], exit_alarm: true,
+{ kind: emergency-plan, name: hq/infant, doors: [ { area: ward, mode: lock } ], admits: [ 'role:nurse' ], exit_alarm: true,
   tell: [ { to: 'role:guard', text: Watch the exits. } ] }";
 
 pub fn command(plan: &str, is_drill: bool, key: u64) -> Command {
@@ -197,7 +197,7 @@ fn a_locked_ward_admits_only_whom_every_plan_names_and_each_exit_is_an_alarm() {
     building.declare(&file("config/site-flows/alarm.yaml"));
     start(&mut building, "infant", false);
     assert_eq!(messages(&building, &["text"]), [r#"role:guard "Watch the exits.""#]);
-    for (role, expected) in [("porter", "lockdown"), ("midwife", "granted")] {
+    for (role, expected) in [("porter", "lockdown"), ("nurse", "granted")] {
         building.declare(&format!("{{ kind: person, id: visitor, roles: [ {role} ] }}"));
         building.take_commands();
         assert_eq!(building.present("reader", "visitor"), expected);
