@@ -93,7 +93,7 @@ test("a fire drill releases the doors, reaches staff and guests, and names who w
   await nina.open("/my-work");
   await office.devices["soho/panel"].event("fire-confirmed", { id: "drill" });
   await nina.getByText("Leave the building now").waitFor();
-  for (const person of [NINA, OMAR, ZOE]) assert.match((await office.mailbox.read(person, /^Drill: Fire alarm/)).text, /SoHo studio/);
+  for (const person of [NINA, OMAR, ZOE]) await office.mailbox.read(person, /^Drill: Fire\. Leave SoHo studio now/);
   await tablet.getByText("Leave the building now").waitFor();
   assert.deepEqual(await rollCall(gwen, "soho"), ["Omar Haddad", "Zoë O'Neill"]);
   await gwen.shows("1 not reached");
