@@ -285,7 +285,8 @@ async fn an_evacuation_message_reaches_everybody_or_names_them(node: &Node, gus:
     let marks = json!({ "marks": [{ "name": "Ida Unlisted", "state": "missing" }] });
     assert_eq!(node.api.post_with_retry("/muster/hq/marks", &marks).await.status, 200);
     press(gus, "lockdown", &[("hours", "8")]).await;
-    wait_for(gus, "/doors", "Lockdown at Head office").await;
+    let page = wait_for(gus, "/doors", "Lockdown at Head office").await;
+    assert!(between(&page, "class=\"emergency-bar", "</a>").contains("also: Lockdown"), "a fire hides no lockdown: {page}");
     let page = gus.page("/muster/hq/message").await;
     assert!(page.contains("Leave the building"), "a fire outranks the lockdown: {page}");
 }

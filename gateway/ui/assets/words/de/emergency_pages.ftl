@@ -4,6 +4,7 @@ bar-fire-drill = Feuerübung
 bar-lockdown = Abriegelung
 bar-lockdown-drill = Übung: Abriegelung
 bar-plan-drill = Übung: { $plan }
+bar-also = außerdem: { $name }
 bar-sought = { $count } vermisst
 bar-others = +{ $count } Gebäude
 bar-unconfirmed = { $count ->

@@ -4,6 +4,7 @@ bar-fire-drill = Fire drill
 bar-lockdown = Lockdown
 bar-lockdown-drill = Lockdown drill
 bar-plan-drill = Drill: { $plan }
+bar-also = also: { $name }
 bar-sought = { $count } missing
 bar-others = { $count ->
     [one] +1 building
