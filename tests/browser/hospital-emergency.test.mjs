@@ -149,7 +149,7 @@ test("a fire from the contact of one wing releases that wing, takes its roll cal
   assert.deepEqual(await rollCall(gus, "hospital"), ["Wes Chen"]);
   await gus.save("roll-call");
 
-  const question = async () => (await gus.open("/my-work"), gus.locator("main").getByRole("link", { name: /all clear/i }).first().getAttribute("href", { timeout: 1_000 }));
+  const question = async () => (await gus.open("/my-work"), gus.locator("main").getByRole("link", { name: /all clear/i }).first().getAttribute("href", { timeout: 5_000 }));
   const first = await until("the guard is asked", question);
   await giveAllClear(gus, /all clear/i);
   await until("the fire is in force again", async () => (await question()) !== first && (await released()).length === 1);

@@ -61,7 +61,7 @@ async fn a_gateway_without_a_replica_names_the_building_to_ask() {
     let lock_down = ["door-mode", "lockdown", "plant", "--reason", "threat"];
     until("the site has the flow `lockdown`", async || plant.cli_async(&lock_down).await.status.success().then_some(())).await;
     wait_for(&lab.api, "/whoami", |me| me["lockdowns_elsewhere"] == json!(["plant"]) && me["door_modes"].is_null()).await;
-    assert_page(&lab.api, "/my-work", "has reported a lockdown").await;
+    assert_page(&lab.api, "/my-work", "emergency-bar is-lockdown").await;
 
     let lab = lab.api.clone();
     mesh.nodes[1].kill();

@@ -196,7 +196,7 @@ async fn a_building_without_a_replica_keeps_its_lockdown_and_its_visitors_in_a_r
     // Until its own building has a leader, the page warns of that instead.
     let read = async || read_page(api, "/muster/plant").await.filter(|page| page.contains("has no gateway."));
     let roll_call = until("the roll call says that the building has no gateway", read).await;
-    assert!(["Vera", "print the list", "has reported a lockdown"].iter().all(|text| roll_call.contains(text)), "{roll_call}");
+    assert!(["Vera", "print the list", "emergency-bar is-lockdown"].iter().all(|text| roll_call.contains(text)), "{roll_call}");
     let invited = api.post_with_retry("/visits", &json!({ "site": "plant", "visitor": { "name": "Ivo" }, "host": "anna" })).await;
     let invitation = format!("/visits/{}", invited.data()["id"].as_str().expect("an id"));
     json_output(&mesh.nodes[lab].cli_async(&["block", "add", "--card", "1001", "--reason", "lost", "--json"]).await);

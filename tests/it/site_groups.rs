@@ -189,7 +189,7 @@ async fn a_site_waits_for_its_stand_in_although_another_replica_does_not_know_of
     })
     .await;
     let gus = Browser::log_in(&mesh.nodes[outdated].api, "gus").await;
-    for text in ["opens no doors and raises no alarms", "has reported a lockdown", "2 buildings do not answer"] {
+    for text in ["opens no doors and raises no alarms", "emergency-bar is-lockdown", "2 buildings do not answer"] {
         until(&format!("the outdated gateway shows `{text}`"), async || gus.page("/buildings").await.contains(text).then_some(())).await;
     }
     mesh.nodes[stand_in].start();
