@@ -72,7 +72,7 @@ test("every page says which doors have confirmed a central lockdown, also after 
   await centre.shows("1 of 3 buildings locked");
   await centre.save("lockdowns");
   await centre.open("/fleet");
-  assert.match(await centre.locator("tbody tr").first().innerText(), /The Tower[^]*1 of 6 doors confirmed/, "the building with open doors is first");
+  assert.match(await centre.locator("#buildings tbody tr").first().innerText(), /The Tower[^]*1 of 6 doors confirmed/, "the building with open doors is first");
   await centre.save("fleet");
   for (const address of ["/visits", "/buildings", "/doors", "/doors/modes?site=tower"]) {
     await gus.open(address);
@@ -181,7 +181,7 @@ test("the page of a building in the control centre keeps its mesh, and says that
   const cutAll = (isCut) => ["tower", "works", "depot"].forEach((site) => company.cut(site, isCut));
   cutAll(false);
   await centre.open("/fleet");
-  await centre.locator("tbody").getByRole("link", { name: "The Tower", exact: true }).click();
+  await centre.locator("#buildings tbody").getByRole("link", { name: "The Tower", exact: true }).click();
   await until("the mesh answers", async () => (await centre.reload(), (await centre.innerText("main")).includes("Entrance of the tower")), TIME);
   // As another tab does.
   await centre.context().request.get(new URL("/open/other/campus", centre.url()).href, { maxRedirects: 0 });

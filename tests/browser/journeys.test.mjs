@@ -284,8 +284,8 @@ test("a lockdown is shown on every page until it ends", async () => {
   const other = await as("gus");
   await other.open("/doors/lockdown?site=depot");
   await other.fill("#lockdown-reason", "Somebody shouts");
-  await form.getByLabel("Drill").check();
-  await hold(page, form.locator("button"));
+  await form.getByLabel("Threat").check();
+  await hold(page, form.locator("button[value=lockdown]"));
   await other.locator("button[value=end-lockdown]").waitFor();
   assert.equal(await other.inputValue("#lockdown-reason"), "Somebody shouts", "a page that changes keeps what was typed");
   await until("reception sees it", async () => {
@@ -294,7 +294,7 @@ test("a lockdown is shown on every page until it ends", async () => {
   });
   await page.open("/doors?site=depot");
   await page.locator("#situation").getByRole("link", { name: "End" }).click();
-  await hold(page, form.locator("button"));
+  await hold(page, form.locator("button[value=end-lockdown]"));
   await until("it has ended", async () => {
     await reception.open("/visits");
     return (await reception.locator(".emergency-bar").count()) === 0;

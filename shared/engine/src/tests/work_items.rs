@@ -97,7 +97,7 @@ fn incident(harness: &Harness, id: &InstanceId) -> String {
 #[test]
 fn an_alarm_is_passed_on_only_while_no_one_has_taken_or_snoozed_it() {
     use crate::command::AlarmAction;
-    let mut harness = Harness::flow("do: [ done: { set: {} } ]");
+    let mut harness = Harness::flow("do: [ done: { set: { done: true } } ]");
     declare(&mut harness, PEOPLE);
     declare(
         &mut harness,
