@@ -181,7 +181,7 @@ async fn a_mesh_with_the_flows_is_offered_plans_and_changes_to_them_outside_an_e
     assert!(refused.status == 409 && refused.text.contains("an emergency is in force"), "{}", refused.text);
     assert!(node.cli_async(&["door-mode", "end-lockdown", "hq", "--reason", "Gone"]).await.status.success());
     let after = until("the mesh knows that the lockdown has ended", async || {
-        Some(olga.post(PAGE, PAGE, &[]).await).filter(|shown| !shown.text.contains("emergency is in force"))
+        Some(olga.submit(PAGE, PAGE, &[]).await).filter(|shown| !shown.text.contains("emergency is in force"))
     })
     .await;
     assert!(after.location.ends_with("done=changed-to-plans"), "{}", after.text);
