@@ -168,6 +168,7 @@ async fn a_mesh_with_the_flows_is_offered_plans_and_changes_to_them_outside_an_e
     assert!(!olga.page("/flows/library").await.contains("flow-fire-release"), "a new mesh is not offered the flows");
     assert!(!olga.page("/settings/emergency-plans").await.contains(OFFER));
 
+    node.api.declare("{ kind: device, id: plant/gate, profile: room-lock, egress: mechanical }").await;
     let values = "{ buildings: [ plant ], approvals: 1, subject: Out, message: Meet at the oak. }";
     node.api.declare(&format!("{{ kind: settings, flow: spalla/evacuation, site: hq, enabled: true, values: {values} }}")).await;
     until("the change is a problem", async || is_offered().await.then_some(())).await;
