@@ -162,7 +162,7 @@ async fn a_new_pass_opens_a_door_whose_gateway_does_not_know_it_yet() {
     let leader = mesh.leader().await;
     let far = (leader + 1) % 3;
     let (node, door) = (&mesh.nodes[far], &logins[far].door.id);
-    until("the default flows are deployed", async || node.api.try_get("/flows").await?.text.contains("end-lockdown").then_some(())).await;
+    node.api.wait_for_default_flows().await;
     wait_mirrored(&mesh, &node.site, &[far]).await;
     let mut entrance = Entrance::connect(&node.api, &logins[far]).await;
     // A gateway waits for a second only, which a busy machine can exceed. Each attempt has a new pass, and presents it once.

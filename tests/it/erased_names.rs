@@ -64,7 +64,7 @@ async fn records_of(api: &Api, visit: &Visit) -> String {
 async fn the_records_of_a_visit_lose_its_name_and_those_of_a_namesake_keep_it() {
     let mesh = Mesh::start(PROGRAM, &["hq"]).await;
     let api = &mesh.nodes[0].api;
-    until("the gateway has the ready flows", async || api.try_get("/flows").await?.text.contains("end-lockdown").then_some(())).await;
+    api.wait_for_default_flows().await;
     api.declare(BUILDING).await;
     let other = receive(api, NAMESAKE, 0).await;
     let mut erased = Vec::new();

@@ -1,7 +1,6 @@
 //! A configuration that is larger than a log entry and than a message of the uplink: applied and rolled out as a whole, or not at all.
 
 use crate::PROGRAM;
-use crate::pages::wait_for_default_flows;
 use serde_json::Value;
 use spalla_api::PageQuery;
 use spalla_api::resources::apply::ListResources;
@@ -77,7 +76,7 @@ async fn a_large_change_is_shown_and_approved_as_a_whole() {
     let mesh = Mesh::start(PROGRAM, &["hq"]).await;
     let node = &mesh.nodes[0];
     // Their deploy would make the gateway check the large change again, within the time of one request.
-    wait_for_default_flows(&node.api).await;
+    node.api.wait_for_default_flows().await;
     node.api.declare("{ kind: person, id: anna, roles: [operator] }\n---\n{ kind: person, id: ben, roles: [operator] }").await;
     let rule = "applies_to: { actions: [change] }, require: { approval: { by: ['role:operator'] } }";
     node.api.declare(&format!("{{ kind: policy, name: four-eyes, mode: enforce, {rule} }}")).await;

@@ -1,6 +1,5 @@
 //! A mesh of three gateways created with `init`: commands work at any gateway, and no acknowledged write is lost.
 
-use crate::pages::wait_for_default_flows;
 use crate::{NOTE_FLOW, PROGRAM, SITES};
 use serde_json::{Value, json};
 use spalla_tests::{Mesh, Node, mesh::config_folder, until};
@@ -89,7 +88,7 @@ async fn commands_of_the_readme(mesh: &Mesh) {
     let note = mesh.folder.path().join("note.yaml");
     std::fs::write(&note, NOTE_FLOW).expect("a file");
     cli_output(follower, &["apply", "-f", &note.display().to_string()]);
-    wait_for_default_flows(&follower.api).await;
+    follower.api.wait_for_default_flows().await;
 
     mesh.wait_converged().await;
     let listed: Vec<String> = mesh.nodes.iter().map(|node| cli_output(node, &["flow", "list"])).collect();

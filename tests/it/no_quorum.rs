@@ -1,6 +1,5 @@
 //! A gateway without a quorum acknowledges no write, refuses writes within a bounded time, and still serves reads.
 
-use crate::pages::wait_for_default_flows;
 use crate::{NOTE_FLOW, PROGRAM, SITES};
 use serde_json::json;
 use spalla_broker::client::Version;
@@ -21,7 +20,7 @@ do:
 #[tokio::test]
 async fn without_a_quorum_writes_are_refused_and_reads_continue() {
     let mut mesh = Mesh::start(PROGRAM, &SITES).await;
-    wait_for_default_flows(&mesh.nodes[0].api).await;
+    mesh.nodes[0].api.wait_for_default_flows().await;
     let default_flows = mesh.nodes[0].api.get("/flows").await.data().as_array().expect("a list").len();
     let profile = spalla_tests::mesh::profile("qr-reader");
     for text in [&profile, NOTE_FLOW, BADGE_FLOW] {

@@ -2,7 +2,6 @@
 
 use crate::PROGRAM;
 use crate::isolated_site::wait_mirrored;
-use crate::pages::wait_for_default_flows;
 use serde_json::json;
 use spalla_api::access::blocks::ListRevocations;
 use spalla_api::access::systems::SystemRecordState::{Confirmed, Removed, Removing};
@@ -151,7 +150,7 @@ async fn no_delayed_request_of_a_put_restores_access() {
     api.declare(&format!("{}---\n{{ kind: person, id: p2, cards: [ '3' ] }}", lobby::person(1, false))).await;
     let opened = || ["1", "2", "3"].map(|card| controller.present(1, card));
     until("both cards are withdrawn", async || (opened() == [false, false, true]).then_some(())).await;
-    wait_for_default_flows(&api).await;
+    api.wait_for_default_flows().await;
     wait_mirrored(&mesh, "hq", &[0]).await;
     // The door has no `egress`, so the lockdown does not cover it.
     mesh.nodes[0].cli_async(&["door-mode", "lockdown", "hq", "--reason", "A drill"]).await;
@@ -183,7 +182,7 @@ async fn late_events_keep_their_time_in_alarms_and_visits() {
         "{ kind: person, id: p9, cards: [ '9' ], active: false }",
     ];
     api.declare(&resources.join("\n---\n")).await;
-    wait_for_default_flows(&api).await;
+    api.wait_for_default_flows().await;
     wait_mirrored(&mesh, "hq", &[0]).await;
     let created = api.post("/visits", &json!({ "site": "hq", "visitor": { "name": "Vera Lind" }, "host": "zoe" })).await;
     let visit = format!("/visits/{}", created.body["data"]["id"].as_str().unwrap_or_else(|| panic!("{}", created.text)));

@@ -3,7 +3,6 @@
 use crate::blocks::unconfirmed;
 use crate::isolated_site::{wait_mirrored, wait_replicas_equal};
 use crate::many_sites::wait_for;
-use crate::pages::wait_for_default_flows;
 use crate::site_groups::group_members;
 use crate::{PROGRAM, SITES, stub_system};
 use serde_json::{Value, json};
@@ -167,7 +166,7 @@ async fn a_building_that_one_backup_lacks_keeps_its_lockdown_from_another() {
 #[tokio::test]
 async fn a_building_without_a_replica_keeps_its_lockdown_and_its_visitors_in_a_recovery() {
     let mut mesh = Mesh::start(PROGRAM, &SITES).await;
-    wait_for_default_flows(&mesh.nodes[1].api).await;
+    mesh.nodes[1].api.wait_for_default_flows().await;
     let mut logins = declare_entrances(&mesh, &[1]).await.remove(0);
     let settings = "{ kind: settings, flow: spalla/visitor, site: plant, values: { entrances: [ plant/entrance ] } }";
     mesh.nodes[1].api.declare(&format!("{}\n---\n{settings}", card_holder("anna", 1001))).await;

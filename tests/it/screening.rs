@@ -24,7 +24,7 @@ async fn wait_for(api: &Api, visit: &str, pointer: &str) -> Value {
 async fn visitors_of_a_cut_off_building_are_screened_when_it_returns() {
     let mesh = linked_mesh(&SITES).await;
     let (hq, plant) = (&mesh.nodes[0].api, &mesh.nodes[1].api);
-    until("the mesh has its ready flows", async || hq.try_get("/flows").await?.text.contains("end-lockdown").then_some(())).await;
+    hq.wait_for_default_flows().await;
     declare_entrances(&mesh, &[0, 1]).await;
     hq.declare(&card_holder("anna", 1001)).await;
     for site in ["hq", "plant"] {

@@ -6,7 +6,7 @@ use crate::isolated_site::{
     wait_replicas_equal,
 };
 use crate::membership::mesh_status;
-use crate::pages::{Browser, wait_for_default_flows};
+use crate::pages::Browser;
 use crate::{PROGRAM, SITES};
 use serde_json::{Value, json};
 use spalla_broker::client::Version;
@@ -113,7 +113,7 @@ async fn a_running_gateway_transfers_its_site_group_before_it_is_removed() {
         (group_members(&mesh.nodes[1], "site:plant").await?.len() == 3).then_some(())
     })
     .await;
-    wait_for_default_flows(&mesh.nodes[1].api).await;
+    mesh.nodes[1].api.wait_for_default_flows().await;
     let instance = mesh.nodes[1].api.start_flow("it/stay", &json!({})).await;
     let output = json_output(&mesh.nodes[0].cli(&["mesh", "remove", "2", "--json"]));
     assert!(!output["warning"].as_str().unwrap_or_default().contains("lost"), "{output}");
@@ -147,7 +147,7 @@ async fn a_running_gateway_transfers_its_site_group_before_it_is_removed() {
 async fn a_site_waits_for_its_stand_in_although_another_replica_does_not_know_of_it() {
     let mut mesh = Mesh::start(PROGRAM, &["hq", "plant", "depot", "lab", "store"]).await;
     apply(&mesh.nodes[0], STAY_FLOW).await;
-    wait_for_default_flows(&mesh.nodes[0].api).await;
+    mesh.nodes[0].api.wait_for_default_flows().await;
     mesh.nodes[0].api.declare("{ kind: person, id: gus, name: Gus Guard, roles: [ guard ] }").await;
     declare_device(&mesh.nodes[0], json!({ "id": "hq/gate", "profile": "turnstile" })).await;
     let [outdated, stand_in]: [usize; 2] = until("the group has two replicas at other sites", async || {

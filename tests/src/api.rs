@@ -8,6 +8,7 @@ use spalla_api::access::credentials::ReadCredentialToken;
 use spalla_api::content::Yaml;
 use spalla_api::flows::GroupQuery;
 use spalla_api::flows::instance_start::{NewInstance, StartInstance};
+use spalla_api::flows::versions::{FlowQuery, ListFlows};
 use spalla_api::mesh::status::ShowMetrics;
 use spalla_api::people::login_links::CreateLoginCode;
 use spalla_api::people::sessions::{LogIn, LoginRequest};
@@ -110,6 +111,16 @@ impl Api {
     /// Declares the resources in `yaml`, which must succeed.
     pub async fn declare(&self, yaml: &str) -> AppliedResources {
         self.expect(|| ApplyResources { query: ApplyQuery::default(), body: Yaml(yaml.into()) }).await.data
+    }
+
+    /// A new mesh deploys them once all gateways have agreed on their semantics. From then on, it accepts every kind of resource.
+    pub async fn has_default_flows(&self) -> bool {
+        let query = FlowQuery { form: Some("open-for-responders".into()), ..FlowQuery::default() };
+        self.try_call(ListFlows { query }).await.is_some_and(|flows| flows.total > 0)
+    }
+
+    pub async fn wait_for_default_flows(&self) {
+        until("the mesh has its default flows", async || self.has_default_flows().await.then_some(())).await;
     }
 
     /// The value of a metric from `/metrics`; 0 if it is absent.

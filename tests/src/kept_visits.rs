@@ -48,7 +48,7 @@ pub fn visitor_name(number: u64) -> String {
 pub async fn start(program: &str) -> Mesh {
     let mesh = Mesh::start(program, &["hq"]).await;
     let api = &mesh.nodes[0].api;
-    until("the gateway has the ready flows", async || api.try_get("/flows").await?.text.contains("end-lockdown").then_some(())).await;
+    api.wait_for_default_flows().await;
     api.declare(BUILDING).await;
     receive_visitor(api).await;
     // An erasure makes the gateway write a snapshot.

@@ -3,7 +3,6 @@
 use super::door_modes::wait_unconfirmed;
 use super::*;
 use crate::isolated_site::wait_mirrored;
-use crate::pages::wait_for_default_flows;
 use jiff::{SignedDuration, Timestamp};
 use spalla_demo::hikvision::{Fault, Hikvision, PASSWORD, USER};
 use std::time::Duration;
@@ -118,7 +117,7 @@ async fn an_opening_is_sent_at_most_once_and_a_lockdown_names_what_it_could_not_
     let controller = Hikvision::start(0, 0).await.expect("a port");
     let mesh = start(&controller).await;
     let node = &mesh.nodes[0];
-    wait_for_default_flows(&node.api).await;
+    node.api.wait_for_default_flows().await;
     wait_mirrored(&mesh, "hq", &[0]).await;
     let late = Fault::DelayChallenge(Duration::from_millis(3_100));
     // One door each, because equal commands in quick succession are sent as one.

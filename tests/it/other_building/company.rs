@@ -2,7 +2,6 @@
 
 use crate::PROGRAM;
 use crate::isolated_site::{declare_device, wait_device_online};
-use crate::pages::wait_for_default_flows;
 use serde_json::{Value, json};
 use spalla_broker::client::Version;
 use spalla_tests::mesh::config_folder;
@@ -99,7 +98,7 @@ impl Company {
         let mesh = Mesh::start(PROGRAM, &["hq", "plant"]).await;
         let (hq, plant) = (&mesh.nodes[0], &mesh.nodes[1]);
         let api = &plant.api;
-        wait_for_default_flows(api).await;
+        api.wait_for_default_flows().await;
         let roles = spalla_engine::core::permission::roles(&spalla_engine::State::new(spalla_shared::id::GroupId::mesh()));
         let logins = [
             declare_device(hq, json!({ "id": "hq/gate", "profile": "turnstile" })).await,

@@ -24,7 +24,7 @@ const RESOURCES: &str = "
 async fn rules_are_saved_only_as_previewed_and_nothing_typed_is_lost() {
     let mesh = Mesh::start(PROGRAM, &["hq"]).await;
     let api = &mesh.nodes[0].api;
-    super::wait_for_default_flows(api).await;
+    api.wait_for_default_flows().await;
     let people: String = (0..120).map(|number| format!("---\n{{ kind: person, id: p{number}, name: Person {number:03} }}\n")).collect();
     api.declare(&format!("{RESOURCES}{people}")).await;
     let olga = Browser::log_in(api, "olga").await;

@@ -1,6 +1,6 @@
 //! The pages of operators, and what all pages share, at one gateway.
 
-use super::{Browser, between, more, start_many, wait_for_default_flows};
+use super::{Browser, between, more, start_many};
 use crate::PROGRAM;
 use reqwest::Method;
 use reqwest::header::{ACCEPT_ENCODING, CONTENT_ENCODING, CONTENT_TYPE, ETAG, IF_NONE_MATCH};
@@ -33,7 +33,7 @@ do: [ { count: { set: { next: '${ .key + 1 }' } } } ]
 async fn an_operator_runs_a_building_from_its_pages() {
     let mesh = Mesh::start(PROGRAM, &["hq"]).await;
     let api = &mesh.nodes[0].api;
-    wait_for_default_flows(api).await;
+    api.wait_for_default_flows().await;
     api.declare(RESOURCES).await;
     let (olga, otto) = (Browser::log_in(api, "olga").await, Browser::log_in(api, "otto").await);
     assert_eq!(olga.get("/").await.location, "/setup", "the organisation has no name yet");

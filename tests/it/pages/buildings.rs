@@ -1,6 +1,6 @@
 //! What one gateway shows of another building, whose alarms and lockdowns it does not have.
 
-use super::{Browser, between, wait_for_default_flows};
+use super::{Browser, between};
 use crate::PROGRAM;
 use serde_json::json;
 use spalla_api::people::sessions::WhoAmI;
@@ -26,7 +26,7 @@ async fn a_building_with_an_alarm_a_lockdown_or_without_its_gateway_is_not_good(
     let (own, other) = (SITES[here], SITES[there]);
     let (api, other_api) = (mesh.nodes[here].api.clone(), mesh.nodes[there].api.clone());
     api.declare(&format!("{RESOURCES}---\n{{ kind: site, name: {own}, title: R&D, time_zone: Europe/Berlin }}")).await;
-    wait_for_default_flows(&other_api).await;
+    other_api.wait_for_default_flows().await;
     let gus = Browser::log_in(&api, "gus").await;
     let wait_for = async |building: &str, state: &str| {
         until(&format!("{building} shows `{state}`"), async || {

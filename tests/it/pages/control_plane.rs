@@ -1,6 +1,6 @@
 //! The pages of a control plane, and those of a mesh through it.
 
-use super::{Browser, between, wait_for_default_flows};
+use super::{Browser, between};
 use crate::PROGRAM;
 use crate::cloud::governance::add_operator;
 use spalla_cloud::endpoints::buildings::{BuildingQuery, ListBuildings};
@@ -12,7 +12,7 @@ use spalla_tests::{Mesh, until};
 #[tokio::test]
 async fn an_operator_connects_and_operates_a_mesh_from_the_pages() {
     let mut mesh = Mesh::start(PROGRAM, &["hq"]).await;
-    wait_for_default_flows(&mesh.nodes[0].api).await;
+    mesh.nodes[0].api.wait_for_default_flows().await;
     let control_plane = ControlPlane::start(PROGRAM, &mesh.folder.path().join("cloud")).await;
     let mut olga = Browser::of(control_plane.api.clone());
     let page = olga.submit("/meshes", "/meshes/code", &[]).await.text;

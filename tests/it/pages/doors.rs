@@ -1,6 +1,6 @@
 //! A building with more doors and alarms than fit on the largest page of a list.
 
-use super::{Browser, between, start_many, wait_for_default_flows};
+use super::{Browser, between, start_many};
 use crate::PROGRAM;
 use axum::body::Bytes;
 use axum::extract::State;
@@ -40,7 +40,7 @@ do: [ { note: { set: { alarm: held, device: hq/door-0001, note: False alarm } } 
 async fn doors_and_alarms_beyond_the_first_page_are_shown() {
     let mesh = Mesh::start(PROGRAM, &["hq"]).await;
     let api = &mesh.nodes[0].api;
-    wait_for_default_flows(api).await;
+    api.wait_for_default_flows().await;
     declare_building(api).await;
     // The oldest alarm is that of the contact of the last door, and the newest that of the door before it.
     let alarms = |limit, after| ListOpenAlarms { site: "hq".into(), query: OpenAlarmQuery { device: None, limit: Some(limit), after } };

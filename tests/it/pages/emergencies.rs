@@ -1,6 +1,6 @@
 //! A lockdown and an evacuation at one gateway: what the pages say that doors have confirmed, and whom the message has reached.
 
-use super::{Browser, between, more, wait_for_default_flows};
+use super::{Browser, between, more};
 use crate::PROGRAM;
 use crate::isolated_site::{declare_device, wait_device_online};
 use serde_json::json;
@@ -35,7 +35,7 @@ async fn pages_say_which_doors_are_confirmed_and_who_was_not_reached() {
     mesh.start_all();
     mesh.wait_ready().await;
     let node = &mesh.nodes[0];
-    wait_for_default_flows(&node.api).await;
+    node.api.wait_for_default_flows().await;
     node.api.declare(RESOURCES).await;
     let login = declare_device(node, json!({ "id": "hq/front", "profile": "room-lock", "title": "Front door" })).await;
     node.api.declare("{ kind: area, name: lobby, doors: [ hq/front ] }").await;

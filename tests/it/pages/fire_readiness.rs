@@ -1,7 +1,7 @@
 //! The pages promise a release in a fire only if the flows of the building would give it.
 
 use super::emergencies::wait_for;
-use super::{Browser, between, wait_for_default_flows};
+use super::{Browser, between};
 use crate::PROGRAM;
 use crate::isolated_site::declare_device;
 use serde_json::json;
@@ -27,7 +27,7 @@ async fn two_buildings() -> Mesh {
     mesh.start_all();
     mesh.wait_ready().await;
     let api = &mesh.nodes[0].api;
-    wait_for_default_flows(api).await;
+    api.wait_for_default_flows().await;
     api.declare(RESOURCES).await;
     mesh
 }

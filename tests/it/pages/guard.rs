@@ -1,6 +1,6 @@
 //! Two guards and one alarm: it interrupts on every page, is counted, taken, forwarded and snoozed, and keeps the picture of its beginning.
 
-use super::{Browser, between, wait_for_default_flows};
+use super::{Browser, between};
 use crate::PROGRAM;
 use crate::isolated_site::declare_device;
 use axum::extract::State;
@@ -22,7 +22,7 @@ const PEOPLE: &str = "
 async fn an_alarm_interrupts_until_a_guard_takes_it_and_ends_with_an_outcome() {
     let mesh = Mesh::start(PROGRAM, &["hq"]).await;
     let node = &mesh.nodes[0];
-    wait_for_default_flows(&node.api).await;
+    node.api.wait_for_default_flows().await;
     node.api.declare(PEOPLE).await;
     let (camera, pictures) = start_camera().await;
     node.api.declare(&json!({ "kind": "device", "id": "hq/camera", "profile": "door-contact", "still_url": camera }).to_string()).await;

@@ -34,9 +34,8 @@ mod workbench;
 use futures::StreamExt;
 use reqwest::header::{CONTENT_TYPE, COOKIE, LOCATION, REFERER};
 use reqwest::{Method, RequestBuilder};
-use spalla_api::flows::versions::{FlowQuery, ListFlows};
 use spalla_service::cookies::SESSION_COOKIE;
-use spalla_tests::{Api, STEP_TIMEOUT, until};
+use spalla_tests::{Api, STEP_TIMEOUT};
 
 /// One session at one gateway. Follows no redirect by itself.
 #[derive(Clone)]
@@ -137,10 +136,4 @@ fn unescape(text: &str) -> String {
 pub async fn start_many(api: &Api, flow: &str, count: usize) {
     let start = |number| async move { drop(api.start_flow(flow, &serde_json::json!({ "key": format!("newer-{number}") })).await) };
     futures::stream::iter(0..count).for_each_concurrent(5, start).await;
-}
-
-/// A new mesh deploys the flows that the pages depend on a moment after it is ready.
-pub async fn wait_for_default_flows(api: &Api) {
-    let flows = || ListFlows { query: FlowQuery { form: Some("open-for-responders".into()), ..FlowQuery::default() } };
-    until("the mesh has its default flows", async || api.try_call(flows()).await.filter(|flows| flows.total > 0)).await;
 }

@@ -69,7 +69,7 @@ do: [ { lock: { run: { workflow: { namespace: spalla, name: lockdown, version: l
 async fn a_building_without_the_mesh_takes_requests_and_a_lost_badge_stays_lost() {
     let mut mesh = Mesh::start(PROGRAM, &["hq", "clinic"]).await;
     let logins = declare_entrances(&mesh, &[0, 1]).await;
-    super::wait_for_default_flows(&mesh.nodes[0].api).await;
+    mesh.nodes[0].api.wait_for_default_flows().await;
     mesh.nodes[0].api.declare(REQUESTS).await;
     wait_mirrored(&mesh, "clinic", &[1]).await;
     let card = json!({ "card": "1001" });

@@ -1,6 +1,6 @@
 //! What wardens and auditors do at one gateway: a roll call with answers by link and its report, records by case, and their figures.
 
-use super::{Browser, between, wait_for_default_flows};
+use super::{Browser, between};
 use crate::PROGRAM;
 use crate::isolated_site::declare_device;
 use serde_json::json;
@@ -35,7 +35,7 @@ async fn wardens_and_auditors_find_what_they_need() {
     mesh.start_all();
     mesh.wait_ready().await;
     let node = &mesh.nodes[0];
-    wait_for_default_flows(&node.api).await;
+    node.api.wait_for_default_flows().await;
     node.api.declare(RESOURCES).await;
     let login = declare_device(node, json!({ "id": "hq/gate", "profile": "turnstile", "title": "Main gate" })).await;
     let gate = Device::connect(&login, Version::V5).await;

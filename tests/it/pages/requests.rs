@@ -1,6 +1,6 @@
 //! Requests of employees with their mails and milestones, the gallery of ready flows, and the tablet at the entrance.
 
-use super::{Browser, wait_for_default_flows};
+use super::Browser;
 use crate::PROGRAM;
 use serde_json::json;
 use spalla_systems::mail::ServerInFile;
@@ -29,7 +29,7 @@ async fn employees_make_requests_only_for_themselves_and_the_tablet_pauses_in_a_
     mesh.start_all();
     mesh.wait_ready().await;
     let node = &mesh.nodes[0];
-    wait_for_default_flows(&node.api).await;
+    node.api.wait_for_default_flows().await;
     node.api.declare(RESOURCES).await;
     let (max, anna) = (Browser::log_in(&node.api, "max@example.com").await, Browser::log_in(&node.api, "anna@example.com").await);
     for flow in ["material-pass", "lost-badge"] {

@@ -1,7 +1,7 @@
 //! Two buildings under four-eyes control. Each role of The Tower tries to see and do what belongs to The Works, with the forms that the
 //! people of The Works get.
 
-use super::{Browser, Shown, wait_for_default_flows};
+use super::{Browser, Shown};
 use crate::PROGRAM;
 use crate::isolated_site::{declare_device, wait_device_online};
 use parking_lot::Mutex;
@@ -160,7 +160,7 @@ impl Company {
     async fn start() -> Self {
         let mesh = Mesh::start(PROGRAM, &["tower", "works"]).await;
         let api = &mesh.nodes[1].api;
-        wait_for_default_flows(api).await;
+        api.wait_for_default_flows().await;
         let doors = [
             declare_device(&mesh.nodes[0], json!({ "id": "tower/entrance", "profile": "turnstile", "title": "Entrance of the tower" }))
                 .await,

@@ -1,6 +1,6 @@
 //! A new organisation is set up in its pages, by a browser without scripts.
 
-use super::{Browser, between, wait_for_default_flows};
+use super::{Browser, between};
 use crate::PROGRAM;
 use serde_json::{Value, json};
 use spalla_tests::Mesh;
@@ -9,7 +9,7 @@ use spalla_tests::Mesh;
 async fn an_operator_sets_up_an_organisation() {
     let mesh = Mesh::start(PROGRAM, &["hq"]).await;
     let api = &mesh.nodes[0].api;
-    wait_for_default_flows(api).await;
+    api.wait_for_default_flows().await;
     api.declare("{ kind: person, id: olga@example.com, name: Olga, roles: [ operator ] }").await;
     let olga = Browser::log_in(api, "olga@example.com").await;
     assert_eq!(olga.get("/").await.location, "/setup");

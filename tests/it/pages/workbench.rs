@@ -1,6 +1,6 @@
 //! The pages of flow authors and site engineers, at one gateway.
 
-use super::{Browser, between, wait_for_default_flows};
+use super::{Browser, between};
 use crate::PROGRAM;
 use serde_json::{Value, json};
 use spalla_broker::client::Version;
@@ -46,7 +46,7 @@ do:
 async fn an_author_changes_a_flow_and_an_engineer_tests_a_device() {
     let mesh = Mesh::start(PROGRAM, &["hq"]).await;
     let api = &mesh.nodes[0].api;
-    wait_for_default_flows(api).await;
+    api.wait_for_default_flows().await;
     api.declare(PEOPLE).await;
     let mut lock = Device::connect(&mesh.add_device(0, "lab", "room-lock").await, Version::V5).await;
     lock.subscribe_to_commands().await.expect("a subscription");

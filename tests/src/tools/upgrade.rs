@@ -225,7 +225,7 @@ async fn wait_newest_semantics(mesh: &Mesh) {
 /// Gives each site an entrance for visitors, who need no approval.
 async fn declare_reception(mesh: &Mesh) -> Vec<EntranceLogins> {
     let api = &mesh.nodes[0].api;
-    until("the mesh has its ready flows", async || api.try_get("/flows").await?.text.contains("end-lockdown").then_some(())).await;
+    api.wait_for_default_flows().await;
     let entrances = declare_entrances(mesh, &[0, 1, 2]).await;
     api.declare(&card_holder("anna", 1001)).await;
     for (site, logins) in SITES.iter().zip(&entrances) {

@@ -58,8 +58,7 @@ pub async fn wait_mirrored(nodes: &[Node], sites: usize) {
     }
 }
 
-/// A new mesh deploys its ready flows once all gateways have agreed on their semantics. From then on, it accepts every kind of resource.
 pub async fn wait_for_ready_flows(api: &Api) {
-    let has_flows = async || api.try_get("/flows").await?.text.contains("end-lockdown").then_some(());
+    let has_flows = async || api.has_default_flows().await.then_some(());
     until_within(SETUP_TIMEOUT, "the gateway has the ready flows", has_flows).await;
 }
