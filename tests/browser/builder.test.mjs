@@ -171,7 +171,7 @@ test("a flow that would pass over an answer or a result is neither checked, trie
   const stopped = async (button) => {
     await ada.press(button);
     await ada.getByText("A step has a mistake").waitFor();
-    assert.ok(await ada.locator(".step-card:has([aria-current]) > .error").first().isVisible());
+    await ada.locator(".step-card:has([aria-current]) > .error").first().waitFor();
   };
   await builder.open();
   for (const [steps, expected] of [

@@ -316,7 +316,7 @@ test("a site engineer renames, tests, watches and adds devices", async () => {
   await page.fill("#name", "side+door");
   await page.selectOption("#profile", "room-lock");
   await page.click("form.card button.primary");
-  assert.match(await page.textContent("[role=alert]"), /side\+door/);
+  assert.match(await page.textContent("main [role=alert]"), /side\+door/);
   await page.fill("#name", "side-door");
   await page.click("form.card button.primary");
   await page.getByText("The password is not shown again").waitFor();
@@ -379,7 +379,7 @@ test("an auditor searches and verifies the records, and changes nothing", async 
   await page.fill("#name", "mine");
   await page.selectOption("#profile", "room-lock");
   await page.click("form.card button.primary");
-  assert.match(await page.textContent("[role=alert]"), /You do not have the permission/);
+  assert.match(await page.textContent("main [role=alert]"), /You do not have the permission/);
 });
 
 test("an operator gives a person a door in three clicks, and has the form for Microsoft 365 in two", async () => {
