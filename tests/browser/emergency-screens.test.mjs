@@ -170,6 +170,19 @@ test("a nurse starts her plan as a drill, the people inside read its instruction
   await nina.locator(".emergency-bar").waitFor({ state: "detached" });
 });
 
+test("whoever starts a drill can end it or start the real plan, and the notice of an end does not outlast the calm", async () => {
+  await gus.getByText("The plan has ended.").waitFor();
+  await mia.open("/doors/lockdown?site=hq&reason=Exercise");
+  await hold(mia, mia.getByRole("button", { name: "As a drill: “Infant alarm” at Headquarters" }));
+  await gus.getByText("The plan has ended.").waitFor({ state: "hidden" });
+  await mia.open("/doors/lockdown?site=hq&reason=Over");
+  await mia.press("Other work");
+  await mia.getByRole("button", { name: "Start “Infant alarm” at Headquarters" }).waitFor();
+  await hold(mia, mia.getByRole("button", { name: "End “Infant alarm” at Headquarters" }));
+  await nina.locator(".emergency-bar").waitFor({ state: "detached" });
+  assert.deepEqual(await api("/emergencies"), []);
+});
+
 test("a fire in one building replaces the page of each person", async () => {
   await company.devices["hq/panel"].event("fire-confirmed", { id: "fire" });
   await nina.getByText("Leave the building now.").waitFor();

@@ -89,7 +89,7 @@ test("every page says which doors have confirmed a central lockdown, also after 
   await gus.shows("The fire release has priority");
   await gus.save("fire");
   await gus.open("/muster/tower");
-  await gus.shows("No evacuation message is known to have reached anybody");
+  await gus.shows("No message is known to have reached anybody");
   await giveAllClear(gus, "All clear in The Tower?");
   await reports("tower", /Lockdown not confirmed[^]*1 of 6 doors confirmed/);
 
@@ -126,7 +126,7 @@ test("buildings that are evacuated with another one say so, and one that is cut 
   await savePlan(company.operator, { title: "Fire", site: "depot", fire: true, ...withTower, rest: ["release"], has_roll_call: true, role: "guard" });
   await company.devices["works/panel"].event("fire-confirmed", { id: "cut off" });
   await wendy.open("/muster/works");
-  await wendy.shows("No evacuation message is known to have reached anybody. Warn the people in person.");
+  await wendy.shows("No message is known to have reached anybody. Warn the people in person.");
   await wendy.save("no-message");
 
   const dan = await company.hire("depot", "Dan Depot", "dan", "guard@depot");

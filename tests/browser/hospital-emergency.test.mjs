@@ -118,7 +118,7 @@ test("in an infant alarm the ward admits only its staff and the guards, each exi
   await staff.opens(WARD, CARDS.wes, "Wes Chen", gus);
 });
 
-test("a fire from the contact of one wing releases that wing, takes its roll call, and returns until the panel is reset", async () => {
+test("a fire from the contact of one wing releases that wing, takes its roll call, and lasts until the panel is reset", async () => {
   const olive = company.operator;
   await addFireInput(company, "hospital");
   await setUpFire(company, "hospital", "Main car park");
@@ -149,12 +149,30 @@ test("a fire from the contact of one wing releases that wing, takes its roll cal
   assert.deepEqual(await rollCall(gus, "hospital"), ["Wes Chen"]);
   await gus.save("roll-call");
 
-  const question = async () => (await gus.open("/my-work"), gus.locator("main").getByRole("link", { name: /all clear/i }).first().getAttribute("href", { timeout: 5_000 }));
-  const first = await until("the guard is asked", question);
-  await giveAllClear(gus, /all clear/i);
-  await until("the fire is in force again", async () => (await question()) !== first && (await released()).length === 1);
+  await gus.open("/doors/lockdown?site=hospital");
+  await gus.shows("Reset “Fire alarm panel”: it is still in alarm");
+  await gus.save("reset");
+  await gus.open("/my-work");
+  assert.doesNotMatch(await gus.innerText("main"), /all clear/i);
   await panel.setInput(false);
   assert.deepEqual(await released(), ["West door"], "a contact that opens ends nothing");
   await giveAllClear(gus, /all clear/i);
   await until("the wing is locked again", async () => (await released()).length === 0);
+  await isTold("wes@hospital.example", /No emergency is in force there any more/);
+});
+
+test("when an infant alarm outlasts a fire, the people outside read that they must not go in", async () => {
+  const nora = await company.hire("hospital", "Nora Diaz", "nora@hospital.example", "host");
+  const panel = company.devices["hospital/fire-panel"];
+  await company.devices["hospital/tags"].event("tag-alarm", { id: "tag 18" });
+  await panel.setInput(true);
+  await nora.open("/my-work");
+  await nora.getByText("Leave West wing now.").waitFor();
+  await gus.open("/");
+  await gus.locator(".emergency-bar", { hasText: "also: Infant alarm" }).waitFor();
+  await panel.setInput(false);
+  await giveAllClear(gus, /Fire in the west wing: all clear/);
+  await nora.locator(".order", { hasText: "Do not go in." }).waitFor();
+  assert.equal(await nora.innerText(".destination"), "If you are inside: Stay with the babies.");
+  await nora.save("after-fire");
 });

@@ -105,6 +105,9 @@ class FireInputs(Case):
         """When each plan in force began."""
         return {emergency["plan"]: emergency["since"] for emergency in self.gateway.api("GET", "/emergencies")}
 
+    def inputs_in_alarm(self):
+        return {one["id"] for emergency in self.gateway.api("GET", "/emergencies") for one in emergency["inputs_in_alarm"]}
+
     def end(self, name):
         self.gateway.api("POST", f"/sites/hq/emergencies/{name}/end", {"reason": "all clear"})
 
@@ -118,6 +121,7 @@ class FireInputs(Case):
             one.set_fire(False)
         for one in inputs:
             one.await_reading(False)
+        until(lambda: not self.inputs_in_alarm(), "the plans know of the reset")
         self.assertEqual(self.fires(), before)
         for one in inputs:
             self.end(one.name)
@@ -139,10 +143,7 @@ class FireInputs(Case):
         self.await_fires(inputs, "a contact that bounces is a fire")
         for one in inputs:
             one.await_reading(True)
-        first = self.fires()
-        for one in inputs:
-            self.end(one.name)
-        until(lambda: all(self.fires().get(name, since) != since for name, since in first.items()), "an all-clear does not hold")
+        until(lambda: self.inputs_in_alarm() == {f"hq/{one.name}" for one in inputs}, "each input keeps its plan in force")
         self.calm(inputs)
 
         gateway.stop()

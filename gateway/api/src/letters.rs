@@ -36,6 +36,9 @@ pub struct EmergencyDraft<'a> {
     pub is_drill: bool,
     /// It follows the message of a drill.
     pub was_drill: bool,
+    /// The plan locks doors, and a fire has sent people outside meanwhile.
+    pub is_after_fire: bool,
+    pub has_ended: bool,
 }
 
 /// What is wrong, and the next step.

@@ -182,7 +182,8 @@ fn change_building(mesh: &State, site: &SiteId, sites: &[SiteId], general: Optio
         |flow: &&str| settings_if_on(mesh, flow, Some(site)).is_some_and(|settings| names(&settings, "panels").is_empty());
     let mut plan = fire_plan(mesh, Some(site));
     let names_own_panels = !plan.takes_every_fire(site) || ![FIRE_RELEASE, EVACUATION].iter().any(takes_every_panel);
-    let named = own.iter().filter(|_| names_own_panels).cloned().chain(foreign.iter().cloned());
+    let named_own = if names_own_panels { own.clone() } else { BTreeSet::new() };
+    let named = named_own.into_iter().chain(foreign.iter().cloned());
     for trigger in named.map(|device| Trigger { device, event: EmergencyPlan::FIRE_EVENT.into(), zone: None }) {
         if !plan.started_by.contains(&trigger) {
             plan.started_by.push(trigger);

@@ -2,7 +2,7 @@
 
 use crate::ingress::log_offset::offset_between;
 use crate::mode_report::as_entered;
-use spalla_api::access::guidance::EmergencyKind;
+use spalla_api::access::guidance::{EmergencyKind, EmergencyName};
 use spalla_consensus::GroupRef;
 use spalla_engine::state::emergency::Emergency;
 use spalla_engine::state::muster::MarkState;
@@ -30,6 +30,7 @@ pub fn by_site(mut all: Vec<Emergency>) -> BTreeMap<SiteId, Emergency> {
 /// A fire in a second wing must reach its people too, and must not send them the way of the first.
 fn widen(first: &mut Emergency, other: &Emergency) {
     first.has_roll_call |= other.has_roll_call;
+    first.is_after_fire |= other.is_after_fire && !first.is_fire;
     let is_alike = kind_of(first) == kind_of(other) && kind_of(first) != EmergencyKind::Plan && first.is_drill == other.is_drill;
     if !is_alike || first.roll_call_areas.is_empty() {
         return;
@@ -59,6 +60,18 @@ pub fn kind_of(emergency: &Emergency) -> EmergencyKind {
     }
 }
 
+/// The other emergencies in the building of `gravest`, each name once.
+pub fn others(all: &[Emergency], gravest: &Emergency) -> Vec<EmergencyName> {
+    let name_of = |one: &Emergency| EmergencyName { kind: kind_of(one), title: title_of(one), is_drill: one.is_drill };
+    let mut names = Vec::new();
+    for name in all.iter().filter(|one| one.site == gravest.site).map(name_of) {
+        if name != name_of(gravest) && !names.contains(&name) {
+            names.push(name);
+        }
+    }
+    names
+}
+
 /// Pages have their own words for a fire and a lockdown.
 pub fn title_of(emergency: &Emergency) -> Option<String> {
     if kind_of(emergency) == EmergencyKind::Plan { emergency.title.as_deref().map(as_entered) } else { None }
@@ -68,7 +81,8 @@ pub fn title_of(emergency: &Emergency) -> Option<String> {
 pub fn report(groups: &[GroupRef; 2], site: &SiteId) -> Option<ReportedEmergency> {
     let [mesh, own] = groups;
     let emergency = by_site(own.state().read().emergencies()).remove(site)?;
-    let (now, offset) = (own.now(), offset_between(own, mesh));
+    let now = own.now();
+    let offset = offset_between(own, mesh);
     let of_site = own.state().read().site_roll_call(site);
     let list = mesh.state().read().roll_call_list(of_site, now, offset);
     let to_u32 = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
@@ -108,7 +122,8 @@ mod tests {
             let one = by_site(all.to_vec()).into_values().next().unwrap();
             format!("{} {} {:?}", kind_of(&one).as_str(), one.roll_call_areas.len(), one.muster_point)
         };
-        let (west, lockdown) = (fire(Some("west"), "Yard"), Emergency::new("hq".into(), Timestamp(0)));
+        let west = fire(Some("west"), "Yard");
+        let lockdown = Emergency::new("hq".into(), Timestamp(0));
         assert_eq!(shown(&[lockdown.clone(), west.clone()]), r#"fire 1 Some("Yard")"#);
         assert_eq!(shown(&[west.clone(), fire(Some("east"), "Yard")]), r#"fire 2 Some("Yard")"#);
         assert_eq!(shown(&[west.clone(), fire(None, "Street")]), "fire 0 None");

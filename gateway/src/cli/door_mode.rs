@@ -159,7 +159,7 @@ async fn check_is_in_force(client: &Client, LockdownArgs { site, area, .. }: &Lo
     if lockdowns.is_empty() || lockdowns.iter().any(|lockdown| lockdown.area == *area && lockdown.plan.is_none()) {
         return Ok(());
     }
-    if let Some(plan) = lockdowns.iter().find_map(|lockdown| lockdown.plan.as_ref().filter(|_| lockdown.area == *area)) {
+    if let Some(plan) = lockdowns.iter().filter(|lockdown| lockdown.area == *area).find_map(|lockdown| lockdown.plan.as_ref()) {
         bail!("the plan `{plan}` locks these doors; end it with `spalla emergency end {site} {plan}`");
     }
     let option = |mode: &ModeInForce| mode.area.as_ref().map_or_else(|| "no `--area`".into(), |area| format!("`--area {}`", cell(area)));

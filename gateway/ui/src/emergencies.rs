@@ -31,7 +31,8 @@ pub fn post_of(me: &Caller) -> Option<String> {
 
 /// The rows of `parts/situation.html`. What cannot be read is shown as unknown, because it must not hide the doors.
 pub async fn situation(client: &Client) -> Result<Vec<Value>, PageError> {
-    let (me, mut rows) = (client.me().await?, client.emergencies().await?);
+    let me = client.me().await?;
+    let mut rows = client.emergencies().await?;
     rows.retain(|row| me.sites.iter().any(|site| row["site"] == site.name && !site.is_off_limits));
     if rows.is_empty() {
         return Ok(rows);
@@ -43,6 +44,7 @@ pub async fn situation(client: &Client) -> Result<Vec<Value>, PageError> {
         let own = || in_force.iter().filter(|emergency| emergency.site.as_str() == site);
         row["roll_call"] = json!(roll_calls.iter().find(|roll_call| roll_call.site.as_str() == site));
         row["all_clear"] = json!(own().find_map(|emergency| emergency.all_clear.as_ref()));
+        row["input_in_alarm"] = json!(own().find_map(|emergency| emergency.inputs_in_alarm.first()));
         row["has_plan"] = json!(own().any(|emergency| emergency.plan.is_some()));
     }
     Ok(rows)

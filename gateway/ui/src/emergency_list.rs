@@ -20,6 +20,7 @@ pub fn complete(me: &mut Value) {
         rows.push(json!({
             "site": site, "building": building, "areas": [], "kind": kind, "title": null, "is_drill": false, "since": since,
             "instruction": null, "muster_point": null, "has_roll_call": kind == "fire", "reader": reader, "state": null, "token": null,
+            "is_after_fire": false, "others": [],
         }));
     }
     for row in &mut rows {

@@ -128,7 +128,9 @@ async fn submit(client: Client, Form(form): Form<LockdownForm>) -> Result<Respon
 type Changed = (Option<LockdownResult>, Vec<UnstartedFlow>);
 
 async fn change_plan(client: &Client, form: &LockdownForm, action: &str, plan: &str) -> Result<Changed, ApiRefusal> {
-    let (site, plan, reason) = (form.site.clone(), plan.to_owned(), form.reason.trim().to_owned());
+    let site = form.site.clone();
+    let plan = plan.to_owned();
+    let reason = form.reason.trim().to_owned();
     let changed = if action == "end-plan" {
         client.call(EndEmergency { site, plan, body: EmergencyEnd { reason, area: None } }).await?.data
     } else {

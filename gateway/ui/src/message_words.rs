@@ -12,7 +12,17 @@ pub fn emergency(draft: &EmergencyDraft) -> (String, String) {
     let place = draft.areas.iter().map(String::as_str).chain([draft.building]).collect::<Vec<_>>().join(", ");
     let must_leave = draft.is_fire && draft.is_inside && text.is_none();
     let arguments = [("title", WORDS.library_text(language, draft.title)), ("place", place)];
-    let news = words(language, if must_leave { "message-fire" } else { "message-emergency" }, &arguments);
+    if draft.has_ended {
+        let key = if draft.is_drill { "message-drill-over" } else { "message-over" };
+        return (words(language, key, &arguments), words(language, "message-calm", &[]));
+    }
+    let must_stay_out = draft.is_after_fire && draft.is_inside;
+    let key = match (must_leave, must_stay_out) {
+        (true, _) => "message-fire",
+        (false, true) => "message-stay-out",
+        (false, false) => "message-emergency",
+    };
+    let news = words(language, key, &arguments);
     let title = match (draft.is_drill, draft.was_drill) {
         (true, _) => words(language, "message-drill", &[("news", news)]),
         (false, true) => words(language, "message-no-drill", &[("news", news)]),
@@ -23,6 +33,9 @@ pub fn emergency(draft: &EmergencyDraft) -> (String, String) {
         lines.push(words(language, "message-no-lift", &[]));
     } else if draft.is_inside && text.is_none() {
         lines.push(words(language, "guidance-lockdown", &[]));
+    }
+    if must_stay_out {
+        lines.insert(0, words(language, "guidance-if-inside", &[]));
     }
     lines.extend(muster_point.map(|point| words(language, "message-muster-point", &[("point", point.to_owned())])));
     (title, lines.join("\n"))
@@ -60,6 +73,8 @@ mod tests {
             is_fire: true,
             is_drill: false,
             was_drill: false,
+            is_after_fire: false,
+            has_ended: false,
         };
         let areas = ["Ward 3".to_owned()];
         for (draft, title, text) in [
@@ -74,6 +89,16 @@ mod tests {
                 EmergencyDraft { title: "Infant alarm", is_fire: false, ..fire },
                 "Infant alarm: Plant",
                 "Follow the instructions of the staff.",
+            ),
+            (
+                EmergencyDraft { title: "Intruder", is_fire: false, is_after_fire: true, text: Some("Stay in your room."), ..fire },
+                "Intruder. Do not go in: Plant",
+                "If you are inside:\nStay in your room.",
+            ),
+            (
+                EmergencyDraft { has_ended: true, text: Some("Run."), ..fire },
+                "All clear: Plant",
+                "No emergency is in force there any more.",
             ),
         ] {
             assert_eq!(emergency(&draft), (title.to_owned(), text.to_owned()));

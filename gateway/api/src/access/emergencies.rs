@@ -83,6 +83,8 @@ pub struct EmergencyRow {
     pub muster_point: Option<String>,
     /// The approval that ends it.
     pub all_clear: Option<WorkItemId>,
+    /// The inputs that still report the fire. It cannot end, and has no `all_clear`, before they are reset.
+    pub inputs_in_alarm: Vec<Titled>,
     /// The group of the building has not answered, so the mesh group releases its doors.
     pub is_stand_in: bool,
 }

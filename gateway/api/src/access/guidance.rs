@@ -21,11 +21,25 @@ pub struct Guidance {
     pub instruction: Option<String>,
     pub muster_point: Option<String>,
     pub has_roll_call: bool,
+    /// It has outlasted a fire: whoever is outside must not go in.
+    #[serde(default)]
+    pub is_after_fire: bool,
+    /// What else is in force in the building.
+    #[serde(default)]
+    pub others: Vec<EmergencyName>,
     pub reader: Reader,
     /// The reader's own mark: `safe`, `needs-help` or `missing`.
     pub state: Option<String>,
     /// The reader answers the roll call with it, at `/api/v1/safe/{token}`.
     pub token: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct EmergencyName {
+    pub kind: EmergencyKind,
+    /// Of a `plan`.
+    pub title: Option<String>,
+    pub is_drill: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -1,5 +1,5 @@
-//! Keeps the levels of this gateway's devices true between their readings: asks the devices that nothing polls, and raises the alarms that
-//! no new reading announces. `events::levels` decides when.
+//! Keeps the levels of this gateway's devices true between their readings: asks the devices that nothing polls, raises the alarms that no
+//! new reading announces, and reports to the plans in force whether their inputs are reset. `events::levels` decides when.
 
 use super::commands::Links;
 use super::events::levels::Fires;
@@ -7,6 +7,7 @@ use super::hub::DeviceHub;
 use futures::{StreamExt, stream};
 use parking_lot::Mutex;
 use spalla_drivers::Command;
+use spalla_engine::command::EmergencyCommand;
 use spalla_shared::device::Profile;
 use spalla_shared::id::{DeviceId, GroupId, SiteId};
 use spalla_shared::resource::Device;
@@ -16,7 +17,6 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Also the longest time for which an all-clear holds while the panel still reports the fire.
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 const QUESTION_EXPIRY_MS: u64 = 2_000;
 /// Of alarms, and of questions.
@@ -37,7 +37,7 @@ struct LevelWatch {
 pub async fn watch_levels(hub: Arc<DeviceHub>, links: Links) {
     let watch = LevelWatch { hub, links, inputs: Mutex::default() };
     // A device that does not answer must not delay an alarm, nor a log without a quorum a question.
-    tokio::join!(watch.raise_alarms(), watch.ask_devices());
+    tokio::join!(watch.raise_alarms(), watch.ask_devices(), watch.report_levels());
 }
 
 impl LevelWatch {
@@ -57,6 +57,30 @@ impl LevelWatch {
             stream::iter(due)
                 .for_each_concurrent(CONCURRENT_MAX, |alarm| async move { _ = self.hub.events.raise_level(&alarm).await })
                 .await;
+        }
+    }
+
+    async fn report_levels(&self) {
+        loop {
+            tokio::time::sleep(CHECK_INTERVAL).await;
+            for (device, profile) in self.inputs().iter() {
+                let session = self.hub.connections.session_of(&device.id);
+                let level = self.hub.events.levels.lock().fire_level(device, profile, session, Instant::now());
+                if let Some(is_in_alarm) = level {
+                    self.report_level(&device.id, is_in_alarm).await;
+                }
+            }
+        }
+    }
+
+    async fn report_level(&self, input: &DeviceId, is_in_alarm: bool) {
+        let Some(group) = &self.hub.ingress.site else { return };
+        if !group.state().read().lacks_level(input, is_in_alarm) {
+            return;
+        }
+        let level = EmergencyCommand::Level { input: input.clone(), is_in_alarm };
+        if let Err(error) = group.propose(spalla_engine::Command::Emergency(level)).await {
+            tracing::debug!(%input, %error, "cannot report the level yet");
         }
     }
 

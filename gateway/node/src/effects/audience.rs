@@ -35,8 +35,9 @@ pub enum Scope<'a> {
     Everybody,
     /// Whoever is inside. If the doors do not show that, as `Everybody`.
     MayBeInside,
-    /// The same without guests who have not arrived. With `areas`, also without people who are known to be in another area.
-    Arrived { areas: &'a [&'a str] },
+    /// The same without guests who have not arrived, and with whoever has left since the alarm. With `areas`, also without people who are
+    /// known to be in another area.
+    Arrived { areas: &'a [&'a str], alarm_at: Timestamp },
 }
 
 pub struct Building {
@@ -93,7 +94,8 @@ impl Audience {
 
     /// The people of buildings, with wardens and guards first. `now`: in the log.
     pub fn in_buildings(mesh: &State, buildings: &[(SiteId, Known)], scope: Scope, now: Timestamp) -> Self {
-        let (mut audience, mut recipients) = (Self::default(), BTreeMap::<PersonId, Recipient>::new());
+        let mut audience = Self::default();
+        let mut recipients = BTreeMap::<PersonId, Recipient>::new();
         for (site, known) in buildings {
             let building = Building::of(mesh, site, known, scope, now);
             for person in &building.people {
@@ -118,6 +120,10 @@ impl Audience {
 impl Building {
     fn of(mesh: &State, site: &SiteId, known: &Known, scope: Scope, now: Timestamp) -> Self {
         let mut people: BTreeSet<PersonId> = known.people_at(site).cloned().collect();
+        if let Scope::Arrived { alarm_at, .. } = scope {
+            let exits = known.seen.iter().filter(|(_, seen)| !seen.inside && seen.site == *site && alarm_at <= seen.at);
+            people.extend(exits.map(|(person, _)| person.clone()));
+        }
         let has_staff = people.iter().any(|person| mesh.has_person(person));
         let is_everybody = matches!(scope, Scope::Everybody) || !has_staff || !mesh.records_presence(site);
         if is_everybody {
@@ -129,7 +135,7 @@ impl Building {
                 let due = known.visits.iter().filter(|(_, visit)| is_due(visit, mesh.time_of_day_at(now)));
                 people.extend(due.map(|(person, _)| person.clone()));
             }
-            Scope::Arrived { areas } if !is_everybody && !areas.is_empty() => {
+            Scope::Arrived { areas, .. } if !is_everybody && !areas.is_empty() => {
                 people.retain(|person| !known.inside(person, site).is_some_and(|seen| is_in_other_area(mesh, seen, areas)));
             }
             _ => {}
@@ -216,7 +222,10 @@ mod tests {
         let buildings = [(SiteId::new("hq"), Known { visits, ..Known::default() })];
         let list_of = |scope: Scope| list(&Audience::in_buildings(&staff(), &buildings, scope, Timestamp(10)));
         assert_eq!(list_of(Scope::MayBeInside), "anna@example.com ben@example.com cem:no-address due@example.org early@example.org");
-        assert_eq!(list_of(Scope::Arrived { areas: &[] }), "anna@example.com ben@example.com cem:no-address early@example.org");
+        assert_eq!(
+            list_of(Scope::Arrived { areas: &[], alarm_at: Timestamp(10) }),
+            "anna@example.com ben@example.com cem:no-address early@example.org"
+        );
     }
 
     #[test]
@@ -234,9 +243,15 @@ mod tests {
             let device = spalla_shared::id::DeviceId::new(format!("hq/{door}"));
             (PersonId::from(id), LastSeen { inside: true, site: "hq".into(), zone: None, device, at: Timestamp(0), offset_ms: 0 })
         });
-        let buildings = [(SiteId::new("hq"), Known { seen: seen.collect(), ..Known::default() })];
-        let audience = Audience::in_buildings(&world.state, &buildings, Scope::Arrived { areas: &["west"] }, Timestamp(0));
-        assert_eq!(list(&audience).replace(":no-address", ""), "wanda anna cem");
+        let mut buildings = [(SiteId::new("hq"), Known { seen: seen.collect(), ..Known::default() })];
+        let reached = |buildings: &[(SiteId, Known)], alarm_at| {
+            let scope = Scope::Arrived { areas: &["west"], alarm_at: Timestamp(alarm_at) };
+            list(&Audience::in_buildings(&world.state, buildings, scope, Timestamp(0))).replace(":no-address", "")
+        };
+        assert_eq!(reached(&buildings, 0), "wanda anna cem");
+        buildings[0].1.seen.get_mut("anna").unwrap().inside = false;
+        assert_eq!(reached(&buildings, 0), "wanda anna cem", "she waits outside for the end");
+        assert_eq!(reached(&buildings, 1), "wanda cem");
     }
 
     #[test]

@@ -11,6 +11,7 @@ use spalla_api::letters::{EmergencyDraft, Letters};
 use spalla_engine::emergencies::plans::announcement::TEMPLATE;
 use spalla_engine::{Effect, Outcome, State};
 use spalla_shared::id::SiteId;
+use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use spalla_systems::mail::Letter;
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,7 +35,8 @@ pub async fn send(
     let is_for_inside = to.strip_prefix("site:") == Some(site.as_str());
     let at = context.group.now();
     let audience = if is_for_inside {
-        notification::find_in_buildings(context, &BTreeSet::from([site.clone()]), Scope::Arrived { areas: &areas }, at)
+        let alarm_at = data.get("since").and_then(Value::as_i64).map_or(at, Timestamp);
+        notification::find_in_buildings(context, &BTreeSet::from([site.clone()]), Scope::Arrived { areas: &areas, alarm_at }, at)
     } else {
         let people = {
             let state = context.group.state().read();
@@ -70,7 +72,9 @@ pub async fn send(
         return notification::send_to_named(context, effect, &audience, notification).await;
     }
     let result = notification::send_to_buildings(context, &audience, notification).await;
-    evacuation_message::record(context, &audience, &result.not_reached, at, is_set(data, "isDrill")).await;
+    if !is_set(data, "hasEnded") {
+        evacuation_message::record(context, &audience, &result.not_reached, at, is_set(data, "isDrill")).await;
+    }
     Some(result.outcome(notification.template))
 }
 
@@ -108,6 +112,8 @@ impl EmergencyNotice<'_> {
                 is_fire: is_set(data, "isFire"),
                 is_drill: is_set(data, "isDrill"),
                 was_drill: is_set(data, "wasDrill"),
+                is_after_fire: is_set(data, "isAfterFire"),
+                has_ended: is_set(data, "hasEnded"),
             });
             let note = Note { title, text, link: Some(self.start_page.clone()), is_urgent: true, ..Note::default() };
             let letter = Arc::new(Letter { subject: note.title.clone(), text: note.text_with_link(), ..Letter::default() });

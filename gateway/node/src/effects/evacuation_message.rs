@@ -96,13 +96,15 @@ pub async fn record(
     let count = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
     for (site, building) in &audience.buildings {
         let (missed, sent): (Vec<&PersonId>, Vec<&PersonId>) = building.people.iter().partition(|person| reasons.contains_key(*person));
-        let (recipients, reached) = (count(building.people.len()), count(sent.len()));
+        let recipients = count(building.people.len());
+        let reached = count(sent.len());
         let named: Vec<&PersonId> = {
             let mesh = context.mesh().state().read();
             missed.into_iter().chain(sent.into_iter().filter(|person| !building.is_everybody || !mesh.has_person(person))).collect()
         };
         for first in (0..named.len().max(1)).step_by(MARKS_PER_COMMAND_MAX) {
-            let (mut not_reached, mut sent_to) = (BTreeMap::new(), BTreeSet::new());
+            let mut not_reached = BTreeMap::new();
+            let mut sent_to = BTreeSet::new();
             for &person in named.iter().skip(first).take(MARKS_PER_COMMAND_MAX) {
                 match reasons.get(person) {
                     Some(reason) => _ = not_reached.insert(person.clone(), *reason),

@@ -81,7 +81,8 @@ pub async fn send(
     let sites = audience::sites(&context.mesh().state().read(), to);
     match sites {
         Ok(None) => {
-            let (log_time, sender) = (context.group.now(), effect.owner.instance());
+            let log_time = context.group.now();
+            let sender = effect.owner.instance();
             let people = {
                 let state = context.group.state().read();
                 let site = sender.map_or_else(|| state.group_id().site(), |sender| state.building_of_instance(sender));

@@ -62,7 +62,8 @@ impl WorkAnnouncer {
     /// Runs until dropped; spawn it once.
     pub async fn run(self) {
         let mut terms: BTreeMap<GroupId, Term> = BTreeMap::new();
-        let (mut alarms, mut others) = (JoinSet::new(), JoinSet::new());
+        let mut alarms = JoinSet::new();
+        let mut others = JoinSet::new();
         while let Some(groups) = self.mesh.upgrade().map(|mesh| mesh.groups()) {
             for group in groups {
                 if !group.current_leadership().is_self {
@@ -103,7 +104,8 @@ impl WorkAnnouncer {
             notice.link = format!("{}/buildings", self.writer.public_url);
             let people = asked(&mesh, &item, problem.site.as_ref()).map(|person| Recipient::of(&mesh, &person.id, None));
             for (number, recipient) in people.filter(|recipient| recipient.address.is_ok()).take(RECIPIENTS_MAX).enumerate() {
-                let (id, letter) = (format!("work.{}.{number}", item.id), notice.letter(recipient.language(&notice.language)));
+                let id = format!("work.{}.{number}", item.id);
+                let letter = notice.letter(recipient.language(&notice.language));
                 let Ok(address) = recipient.address else { continue };
                 sends.push(async move { mailer.send_if_connected(&id, address, &letter, until).await });
             }
@@ -133,7 +135,8 @@ impl WorkAnnouncer {
             recipients.truncate(RECIPIENTS_MAX);
             (recipients, WorkNotice::new(&self.writer, &mesh, &item, site.as_ref(), is_alarm))
         };
-        let (key, work_item) = (format!("work.{}", item.id), Some(item.id.clone()));
+        let key = format!("work.{}", item.id);
+        let work_item = Some(item.id.clone());
         notice.problem = problem.as_ref();
         notice.occasion =
             Some(Occasion { group: group.id().clone(), index: group.applied_index(), work_item, visit: None, pass: None, step: None });

@@ -44,7 +44,8 @@ pub struct Draft {
 impl Draft {
     /// `form`: what it begins with.
     pub fn new(subject: Subject, form: Value) -> Self {
-        let (version, reasons) = (String::new(), Reasons::new());
+        let version = String::new();
+        let reasons = Reasons::new();
         Self { subject, name: None, version, form, is_saved: false, text: None, reasons, problem: None, preview: None }
     }
 
@@ -92,7 +93,10 @@ impl Draft {
             self.form["title"] = json!(lookups::shown_title(&self.form));
         }
         let layout = Layout::of(client, self.subject, &self.form, self.name.is_none()).await?;
-        if let Some(name) = self.name.as_deref().filter(|_| self.subject == Subject::EmergencyPlans && !as_yaml) {
+        if let Some(name) = self.name.as_deref()
+            && self.subject == Subject::EmergencyPlans
+            && !as_yaml
+        {
             self.preview = plan_preview::read(client, &self.subject.fold(self.form.clone(), name)).await.ok();
         }
         self.page(client, &layout).await

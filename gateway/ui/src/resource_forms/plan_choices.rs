@@ -69,7 +69,8 @@ impl PlanChoices {
         let query = |after| DeviceQuery { limit: Some(ROWS_PER_REQUEST), after, ..DeviceQuery::default() };
         let devices = client.all(|after| ListDevices { query: query(after) }).await?.data;
         let declared = |table: &str| form[table].as_array().cloned().unwrap_or_default();
-        let (triggers, outputs) = (declared("started_by"), declared("outputs"));
+        let triggers = declared("started_by");
+        let outputs = declared("outputs");
         let mut commands: BTreeSet<&str> =
             outputs.iter().flat_map(|row| [&row["command"], &row["at_end"]]).filter_map(Value::as_str).collect();
         for device in &devices {

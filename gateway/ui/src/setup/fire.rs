@@ -65,7 +65,7 @@ async fn read_plan(client: &Client, building: &BuildingProgress) -> Result<(Valu
     let (mut plan, version) = match &building.fire_plan {
         Some(declared) => {
             let found = client.call(ShowResource { kind: KIND.into(), name: declared.clone() }).await?;
-            (found.document.data, found.version.filter(|_| *declared == name))
+            (found.document.data, if *declared == name { found.version } else { None })
         }
         None => match resource::read(READY_PLAN).unwrap_or_default().pop() {
             Some(Resource::EmergencyPlan(ready)) => (json!(ready), None),

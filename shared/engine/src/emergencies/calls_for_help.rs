@@ -49,7 +49,10 @@ pub(super) fn withdraw_ended(context: &mut ApplyContext) {
 
 fn raise(context: &mut ApplyContext, person: &PersonId) {
     let state = &*context.state;
-    let Some(site) = state.group.site().filter(|_| state.rules().raises_calls_for_help()) else { return };
+    if !state.rules().raises_calls_for_help() {
+        return;
+    }
+    let Some(site) = state.group.site() else { return };
     let is_full = calls(state).count() >= CALLS_MAX || state.work_items.len() >= WORK_ITEMS_MAX;
     if is_full || calls(state).any(|(caller, _)| *caller == **person) {
         return;

@@ -2,6 +2,7 @@
 
 use crate::State;
 use crate::core::log_offset::LogOffset;
+use crate::core::permission::is_only_kiosk;
 use crate::state::presence::LastSeen;
 use crate::state::shared_map::SharedMap;
 use crate::state::visit::Visit;
@@ -21,6 +22,8 @@ pub struct Known {
     pub visits: BTreeMap<PersonId, Arc<Visit>>,
     /// Doors of other access control systems, which can admit a visitor who has checked out.
     pub system_doors: BTreeSet<DeviceId>,
+    /// Employees who may be inside although no door has seen them there.
+    pub unrecorded: BTreeSet<PersonId>,
 }
 
 /// The guest may have come in without checking in.
@@ -49,7 +52,7 @@ impl Known {
     fn new(state: &State, seen: SharedMap<PersonId, LastSeen>, visits: BTreeMap<PersonId, Arc<Visit>>) -> Self {
         let doors = visits.keys().filter_map(|visitor| state.devices.get(&seen.get(visitor)?.device));
         let system_doors = doors.filter(|door| door.device.connection.is_some()).map(|door| door.device.id.clone()).collect();
-        Self { seen, visits, system_doors }
+        Self { seen, visits, system_doors, unrecorded: BTreeSet::new() }
     }
 
     fn visits_at(state: &State, site: &SiteId, is_wanted: impl Fn(&PersonId) -> bool) -> BTreeMap<PersonId, Arc<Visit>> {
@@ -77,6 +80,17 @@ impl Known {
         self.visits.extend(other.visits);
         self.system_doors.extend(other.system_doors);
         self
+    }
+
+    /// If the doors of a building have seen no employee before the alarm, they do not show who works there. Everybody may then be inside
+    /// whom no door has seen at all.
+    pub fn add_unrecorded_staff(&mut self, mesh: &State, site: &SiteId, alarm_at: Timestamp) {
+        let has_seen_staff = self.seen.iter().any(|(person, seen)| seen.site == *site && seen.at < alarm_at && mesh.has_person(person));
+        if has_seen_staff || mesh.records_presence(site) {
+            return;
+        }
+        let unseen = mesh.active_people().filter(|person| !self.seen.contains_key(&person.id) && !is_only_kiosk(mesh, &person.id));
+        self.unrecorded = unseen.map(|person| person.id.clone()).collect();
     }
 
     /// Where the person was seen last, if that was on the way in at `site`.

@@ -24,6 +24,8 @@ pub struct SiteRollCall {
     roll_call: RollCall,
     known: Known,
     released_since: Option<Timestamp>,
+    /// The start of the oldest emergency with a roll call.
+    asked_since: Option<Timestamp>,
     /// `None`: the whole building.
     part: Option<Part>,
 }
@@ -56,7 +58,7 @@ pub struct RollCallList {
     pub links: Option<SentLinks>,
     /// The evacuation message about this emergency.
     pub message: Option<EvacuationMessage>,
-    /// There is an emergency, and no message about it.
+    /// There is an emergency, and no message about it has reached anybody.
     pub is_message_missing: bool,
     /// Whom the message has not reached, by id.
     pub missed: BTreeMap<PersonId, Missed>,
@@ -75,7 +77,10 @@ impl State {
         let plans = self.emergencies.running.iter().filter(|running| running.plan.roll_call.is_some() && !running.follows_lockdown());
         let released_since = releases.map(|order| order.since).chain(plans.map(|running| running.since)).min();
         let part = self.part_with_roll_call();
-        SiteRollCall { site: site.clone(), roll_call: self.roll_call.clone(), known: Known::of(self, site), released_since, part }
+        let asking = self.emergencies().into_iter().filter(|emergency| emergency.has_roll_call);
+        let asked_since = asking.map(|emergency| emergency.since).min();
+        let known = Known::of(self, site);
+        SiteRollCall { site: site.clone(), roll_call: self.roll_call.clone(), known, released_since, asked_since, part }
     }
 
     /// `None` unless every roll call that is asked for is limited to areas.
@@ -95,7 +100,8 @@ impl State {
     pub fn site_roll_call_of(&self, site: &SiteId, person: &PersonId) -> SiteRollCall {
         let marks = self.roll_call.marks.get(person).map(|mark| (person.clone(), mark.clone())).into_iter().collect();
         let roll_call = RollCall { marks, ..RollCall::default() };
-        SiteRollCall { site: site.clone(), roll_call, known: Known::of_person(self, site, person), released_since: None, part: None }
+        let known = Known::of_person(self, site, person);
+        SiteRollCall { site: site.clone(), roll_call, known, released_since: None, asked_since: None, part: None }
     }
 
     /// The number of people who are marked as missing or as needing help.
@@ -141,8 +147,11 @@ impl State {
 impl State {
     /// `now`: in the log of the site.
     pub fn roll_call_list(&self, of_site: SiteRollCall, now: Timestamp, offset: LogOffset) -> RollCallList {
-        let SiteRollCall { site, roll_call, known, released_since, part } = of_site;
-        let known = Known::of(self, &site).merge(known, offset);
+        let SiteRollCall { site, roll_call, known, released_since, asked_since, part } = of_site;
+        let mut known = Known::of(self, &site).merge(known, offset);
+        if let Some(since) = asked_since {
+            known.add_unrecorded_staff(self, &site, since);
+        }
         let warning = Warning::of(self, &roll_call, &site, released_since, now, offset);
         let missed = warning.missed(self, &known, &site).into_iter().map(|(person, reason)| {
             let name = roll_call::name_of(self, &person, known.visits.get(&person).map(AsRef::as_ref), None);

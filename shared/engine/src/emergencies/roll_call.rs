@@ -49,7 +49,7 @@ impl PersonKind {
 /// Everybody who may be inside, has a mark, or is in `left`: those who have left since the alarm.
 pub(super) fn list_entries(mesh: &State, site: &SiteId, roll_call: &RollCall, known: &Known, left: &BTreeSet<PersonId>) -> Vec<Entry> {
     let marked = roll_call.marks.iter().filter(|(_, mark)| mark.state.is_some()).map(|(person, _)| person);
-    let all: BTreeSet<&PersonId> = known.people_at(site).chain(marked).chain(left).collect();
+    let all: BTreeSet<&PersonId> = known.people_at(site).chain(&known.unrecorded).chain(marked).chain(left).collect();
     let entries = all.into_iter().map(|person| {
         let visit = known.visits.get(person).map(AsRef::as_ref);
         let employee = mesh.person(person);

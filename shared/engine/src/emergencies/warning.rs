@@ -43,7 +43,7 @@ pub(super) fn left_since_alarm(
 pub(super) struct Warning<'a> {
     /// The newest one of either group, unless it belongs to an earlier emergency or to a roll call that is finished.
     pub message: Option<&'a EvacuationMessage>,
-    /// There is an emergency, and no message about it.
+    /// There is an emergency, and no message about it has reached anybody.
     pub is_missing: bool,
 }
 
@@ -64,7 +64,8 @@ impl<'a> Warning<'a> {
         let from = began.or(of_site.safe_from);
         let sent = newest.filter(|(at, _)| now.since(*at) <= IDLE_MAX_MS && from.is_none_or(|from| from <= at.plus(SKEW_MAX_MS)));
         let message = sent.filter(|(at, _)| of_site.last_finished_at.is_none_or(|finished| finished < *at)).map(|(_, sent)| sent);
-        Self { message, is_missing: began.is_some() && sent.is_none() }
+        let has_failed = message.is_some_and(|message| message.recipients > 0 && message.reached == 0);
+        Self { message, is_missing: has_failed || began.is_some() && sent.is_none() }
     }
 
     /// Whom the message has not reached, with the reason: recipients, and people at the site who were none.

@@ -23,6 +23,8 @@ pub struct EmergencyState {
     pub open_outputs: BTreeSet<EffectId>,
     /// The devices that have failed since `open_outputs` was last empty.
     pub failed_outputs: BTreeSet<DeviceId>,
+    /// The messages about the last end, which may still be under way. The next emergency stops them.
+    pub end_messages: Vec<EffectId>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -41,6 +43,10 @@ pub struct RunningPlan {
     pub reason: Option<Arc<str>>,
     /// Who was in the areas of its roll call at the start.
     pub present: BTreeSet<PersonId>,
+    /// The inputs whose level has started it, and whether each is still in alarm.
+    pub inputs: BTreeMap<DeviceId, bool>,
+    /// Only of a plan that locks doors.
+    pub fire: Option<FireMeanwhile>,
     pub all_clear: Option<WorkItemId>,
     /// Its messages that may still be under way. They end with it.
     pub messages: Vec<EffectId>,
@@ -55,6 +61,13 @@ pub enum Purpose {
     AnnouncedDrill,
     /// A person has started it as a drill. It ends when a real emergency begins.
     Drill,
+}
+
+/// A fire has sent people out of the building while the plan was in force.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum FireMeanwhile {
+    InForce,
+    Ended,
 }
 
 /// What the mesh group has done in place of a building.
@@ -101,6 +114,10 @@ pub struct Emergency {
     pub roll_call_areas: Vec<AreaName>,
     pub muster_point: Option<Arc<str>>,
     pub all_clear: Option<WorkItemId>,
+    /// It cannot end before these are reset.
+    pub inputs_in_alarm: Vec<DeviceId>,
+    /// It locks doors, and has outlasted a fire: people are outside, and must not go back in.
+    pub is_after_fire: bool,
     /// The mesh group runs it, because the group of the building has not answered.
     pub is_stand_in: bool,
 }
@@ -125,6 +142,8 @@ impl Emergency {
             roll_call_areas: Vec::new(),
             muster_point: None,
             all_clear: None,
+            inputs_in_alarm: Vec::new(),
+            is_after_fire: false,
             is_stand_in: false,
         }
     }

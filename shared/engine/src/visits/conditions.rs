@@ -116,7 +116,8 @@ pub fn within_visiting_hours(state: &State, visit: &Visit) -> Option<(Timestamp,
             openings.push((start.max(booked_start), at));
         }
     }
-    let (from, until) = (openings.first()?.0, openings.last()?.1);
+    let from = openings.first()?.0;
+    let until = openings.last()?.1;
     // For a daily visit, the two also stand for the hours of each day.
     let zone = hours::time_zone(state, visit).rules;
     let of_day = |at: Timestamp| zone.to_wall(at).0.rem_euclid(DAY_MS.cast_signed());

@@ -19,7 +19,7 @@ use spalla_engine::core::permission::{self, Place};
 use spalla_engine::emergencies::all_clear;
 use spalla_engine::state::emergency::{Emergency, Purpose, RunningPlan};
 use spalla_engine::{Command, State};
-use spalla_shared::id::{AreaName, GroupId, SiteId};
+use spalla_shared::id::{AreaName, DeviceId, GroupId, SiteId};
 use spalla_shared::resource::emergency_plan::DoorAction;
 use spalla_shared::resource::{self, EmergencyPlan, Resource};
 use spalla_shared::verb::Verb;
@@ -89,12 +89,17 @@ pub(crate) fn row(mesh: &State, emergency: Emergency, sees_building: bool) -> Em
         roll_call_areas: emergency.roll_call_areas.iter().map(|area| titled_area(mesh, area)).collect(),
         muster_point: text(emergency.muster_point),
         all_clear: emergency.all_clear,
+        inputs_in_alarm: emergency.inputs_in_alarm.iter().map(|input| titled_device(mesh, input)).collect(),
         is_stand_in: emergency.is_stand_in,
     }
 }
 
 fn titled_area(mesh: &State, name: &AreaName) -> Titled {
     Titled { id: name.to_string(), title: mesh.area(name).map_or_else(|| name.to_string(), |area| area.shown_title()) }
+}
+
+fn titled_device(mesh: &State, id: &DeviceId) -> Titled {
+    Titled { id: id.to_string(), title: mesh.device_title(id).unwrap_or(id.as_str()).to_owned() }
 }
 
 async fn list(app: App, principal: Principal, _: ListEmergencies) -> Result<Read<Vec<EmergencyRow>>, ApiError> {
@@ -232,7 +237,9 @@ async fn end(app: App, principal: Principal, EndEmergency { site, plan, body }: 
         }
         return press(app, principal, "end-lockdown", input, None).await;
     }
-    if let Some(item) = running.all_clear.as_ref().filter(|_| running.purpose != Purpose::Drill) {
+    if let Some(item) = &running.all_clear
+        && running.purpose != Purpose::Drill
+    {
         let body = WorkItemCompletion { choice: Some(all_clear::CHOICE.into()), comment: Some(reason), ..WorkItemCompletion::default() };
         let answered = work_items::complete(app, principal, CompleteWorkItem { id: item.clone(), body }).await?;
         return Ok(if !await_entry(&group, answered.data.index).await {

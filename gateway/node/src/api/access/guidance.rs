@@ -36,7 +36,8 @@ enum Presence {
 pub(crate) fn of_caller(app: &App, principal: &Principal) -> Vec<Guidance> {
     let own = own_sites(app, principal);
     let mut found = Vec::new();
-    for emergency in gravest_emergency::by_site(in_force(app)).into_values() {
+    let all = in_force(app);
+    for emergency in gravest_emergency::by_site(all.clone()).into_values() {
         let site = &emergency.site;
         let presence = principal.person().map_or(Presence::Unknown, |person| presence_of(app, site, person));
         let may_be_there = principal.person().is_some() && (emergency.is_fire || presence == Presence::Inside);
@@ -51,6 +52,9 @@ pub(crate) fn of_caller(app: &App, principal: &Principal) -> Vec<Guidance> {
             guidance.reader = Reader::Warden;
         } else if presence == Presence::InAnotherBuilding {
             guidance.reader = Reader::Away;
+        }
+        if may(Verb::View) {
+            guidance.others = gravest_emergency::others(&all, &emergency);
         }
         if let Some(person) = principal.person() {
             add_answer(app, &mut guidance, person);
@@ -131,6 +135,8 @@ fn describe(app: &App, emergency: &Emergency) -> Guidance {
         instruction: emergency.instruction.as_deref().map(as_entered),
         muster_point: emergency.muster_point.as_deref().map(as_entered),
         has_roll_call: emergency.has_roll_call,
+        is_after_fire: emergency.is_after_fire,
+        others: Vec::new(),
         reader: if has_instruction { Reader::Occupant } else { Reader::Bystander },
         state: None,
         token: None,

@@ -52,7 +52,8 @@ async fn summaries(app: App, principal: Principal, _: ListRollCalls) -> Result<D
         if !emergency.has_roll_call && roll_call.started_at.is_none() {
             continue;
         }
-        let (totals, mut sought) = (totals(&roll_call.entries), roll_call.entries);
+        let totals = totals(&roll_call.entries);
+        let mut sought = roll_call.entries;
         sought.retain(|entry| matches!(state_of(entry), Some(MarkState::NeedsHelp | MarkState::Missing)));
         sought.sort_by_key(state_of);
         let mesh = app.group.state().read();
@@ -183,7 +184,8 @@ pub(crate) fn people_at(mesh: &spalla_engine::State, site: &SiteId) -> Vec<Muste
 
 /// The rows, sorted by name, and the totals.
 fn list(mesh: &spalla_engine::State, entries: Vec<Entry>) -> (Vec<MusterPerson>, MusterTotals) {
-    let (totals, areas) = (totals(&entries), areas_by_door(mesh));
+    let totals = totals(&entries);
+    let areas = areas_by_door(mesh);
     let mut people: Vec<MusterPerson> = entries.into_iter().map(|entry| row(mesh, entry)).collect();
     for person in &mut people {
         person.area = person.door.as_ref().and_then(|door| areas.get(door.id.as_str())).map(|area| area.shown_title());

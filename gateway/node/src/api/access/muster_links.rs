@@ -160,7 +160,8 @@ impl Mailing {
     /// The earlier link has ended with its address, so the new one takes all channels again.
     async fn send_to_corrected(&mut self, app: &App) -> Result<(), ApiError> {
         for recipient in find_recipients(app, &self.site, self.addresses.keys().map(String::as_str))? {
-            let (person, address) = (recipient.person.to_string(), recipient.address.clone().ok());
+            let person = recipient.person.to_string();
+            let address = recipient.address.clone().ok();
             if address.is_none() || self.addresses.get(&person) == Some(&address) {
                 continue;
             }
@@ -297,6 +298,7 @@ fn view(app: &App, link: &SafeLink) -> Result<Data<SafeLinkView>, ApiError> {
     let title = app.group.state().read().declared_site(link.site.as_str()).map(|site| site.title.to_string());
     let building = title.filter(|title| !title.is_empty()).unwrap_or_else(|| link.site.to_string());
     let is_drill = is_drill(app, &link.site);
-    let (state, guidance) = (mark.map_or_else(|| "open".into(), |mark| mark.state), super::guidance::at_site(app, &link.site));
+    let state = mark.map_or_else(|| "open".into(), |mark| mark.state);
+    let guidance = super::guidance::at_site(app, &link.site);
     Ok(Data { data: SafeLinkView { name, building, is_drill, state, guidance } })
 }

@@ -57,7 +57,10 @@ pub(crate) async fn start(
 
 /// A mesh with the plan `lockdown` has no flows for its start and its end. Programs that start these by name get the buttons.
 fn form_of_absent_flow(app: &App, new: &NewInstance) -> Option<&'static str> {
-    let name = new.flow.as_deref().filter(|_| new.form.is_none())?;
+    if new.form.is_some() {
+        return None;
+    }
+    let name = new.flow.as_deref()?;
     let form = ["lockdown", "end-lockdown"].into_iter().find(|form| name.strip_prefix("spalla/") == Some(form))?;
     (!app.group.state().read().has_had_flow(name)).then_some(form)
 }

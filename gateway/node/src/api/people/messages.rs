@@ -102,7 +102,8 @@ async fn push_key(app: App, principal: Principal, _: StartPushSubscription) -> R
 }
 
 async fn add_device(app: App, principal: Principal, AddPushDevice { body }: AddPushDevice) -> Result<Data<PushDeviceRow>, ApiError> {
-    let (person, push) = (principal.require_person()?, push(&app)?);
+    let person = principal.require_person()?;
+    let push = push(&app)?;
     let subscription = Subscription::parse(&body.endpoint, &body.p256dh, &body.auth).map_err(ApiError::invalid)?;
     push.client.check(&subscription).map_err(ApiError::invalid)?;
     if body.name.chars().count() > NAME_LEN_MAX || body.name.contains(char::is_control) {

@@ -93,6 +93,16 @@ impl Levels {
         self.follow(&device.id, session, now).review(device, profile, fires, now)
     }
 
+    /// Whether the device reports a fire. `None`: it is not connected to this gateway, or still has time to answer.
+    pub fn fire_level(&mut self, device: &Device, profile: &Profile, session: Option<u64>, now: Instant) -> Option<bool> {
+        let watched = self.follow(&device.id, session, now);
+        let mut is_in_alarm = false;
+        for (_, level) in profile.levels_for(&device.parameters).filter(|(name, _)| &***name == EmergencyPlan::FIRE_EVENT) {
+            is_in_alarm |= watched.value(profile, &level.property, now)? == level.is;
+        }
+        Some(is_in_alarm)
+    }
+
     /// The commands with which the device is to be asked now: in each new session, and three times before a reading is stale.
     pub fn take_questions(&mut self, device: &DeviceId, profile: &Profile, session: Option<u64>, now: Instant) -> BTreeSet<Arc<str>> {
         let watched = self.follow(device, session, now);
@@ -205,7 +215,9 @@ mod tests {
     fn play(steps: &str) -> String {
         let profile = spalla_library::profile("shelly-fire-input").unwrap();
         let device = Device { parameters: [("contact".into(), "normally-open".into())].into(), ..Device::new("hq/panel".into()) };
-        let (mut levels, start, mut raised) = (Levels::default(), Instant::now(), Vec::new());
+        let mut levels = Levels::default();
+        let start = Instant::now();
+        let mut raised = Vec::new();
         for step in steps.split(", ") {
             let [second, session, what] = step.split(' ').collect::<Vec<_>>()[..] else { panic!("{step}") };
             let now = start + Duration::from_secs(second.parse().unwrap());

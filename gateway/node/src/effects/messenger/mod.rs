@@ -151,7 +151,10 @@ impl Ways<'_> {
     }
 
     async fn send_pushes(&self, mailing: &Mailing<'_>, indexes: &[usize], until: Instant) -> Vec<(usize, Sent)> {
-        let Some(push) = self.push.filter(|_| !indexes.is_empty()) else { return Vec::new() };
+        let Some(push) = self.push else { return Vec::new() };
+        if indexes.is_empty() {
+            return Vec::new();
+        }
         let recipients: Vec<&Recipient> = indexes.iter().map(|index| &mailing.recipients[*index]).collect();
         let sent = Box::pin(push.send_to_all(mailing.key, &recipients, mailing.content, until)).await;
         indexes.iter().copied().zip(sent).collect()
@@ -165,7 +168,8 @@ impl Ways<'_> {
             let recipient = &mailing.recipients[index];
             let channels = if named.reach(&recipient.contact) { &named } else { channels };
             sends.push(async move {
-                let (key, note) = (format!("{}.{index}", mailing.key), mailing.content.note(recipient));
+                let key = format!("{}.{index}", mailing.key);
+                let note = mailing.content.note(recipient);
                 Some((index, Box::pin(channels.send(&key, &recipient.contact, &note, until)).await?))
             });
         }
@@ -175,7 +179,8 @@ impl Ways<'_> {
 
     async fn send_mails(&self, mailing: &Mailing<'_>, indexes: &[usize], until: Instant) -> Vec<(usize, Result<(), NotSent>)> {
         let Some(mailer) = &self.mailer else { return Vec::new() };
-        let (mut shared, mut own) = (Vec::<SharedLetter>::new(), Vec::new());
+        let mut shared = Vec::<SharedLetter>::new();
+        let mut own = Vec::new();
         for &index in indexes {
             let recipient = &mailing.recipients[index];
             let Ok(address) = recipient.address.clone() else { continue };

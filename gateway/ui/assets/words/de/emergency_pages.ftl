@@ -4,7 +4,7 @@ bar-fire-drill = Feuerübung
 bar-lockdown = Abriegelung
 bar-lockdown-drill = Übung: Abriegelung
 bar-plan-drill = Übung: { $plan }
-bar-also = außerdem: { $name }
+bar-also = außerdem:
 bar-sought = { $count } vermisst
 bar-others = +{ $count } Gebäude
 bar-unconfirmed = { $count ->
@@ -23,6 +23,7 @@ guidance-go-to = Sammelplatz:
 guidance-muster-point = Zum Sammelplatz gehen.
 guidance-wait = Gehen Sie erst nach der Entwarnung zurück.
 guidance-stay-out = Gehen Sie nicht hinein.
+guidance-if-inside = Wenn Sie drinnen sind:
 guidance-other-work = Andere Aufgaben
 guidance-none = Zurzeit gibt es keinen Notfall.
 
@@ -39,6 +40,7 @@ situation-check-doors = { $count ->
 }
 situation-roll-call = Anwesenheit prüfen
 situation-all-clear = Entwarnung geben
+situation-reset = „{ $input }“ zurücksetzen: noch im Alarm
 situation-doors-unknown = Dieses Gateway weiß nicht, was die Türen bestätigt haben.
 muster-only-not-reached = { $count } nicht erreicht
 muster-only = Nur

@@ -36,6 +36,10 @@ why-unknown-recipient = Der Dienst kennt diesen Empfänger nicht.
 ## Messages
 message-fire = Feuer. Verlassen Sie sofort { $place }.
 message-emergency = { $title }: { $place }
+message-stay-out = { $title }. Gehen Sie nicht hinein: { $place }
+message-over = Entwarnung: { $place }
+message-drill-over = Die Übung ist beendet: { $place }
+message-calm = Dort gibt es keinen Notfall mehr.
 message-drill = Übung: { $news }
 message-no-drill = Keine Übung: { $news }
 message-no-lift = Benutzen Sie keinen Aufzug.

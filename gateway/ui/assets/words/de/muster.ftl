@@ -12,6 +12,7 @@ muster-empty = Es ist niemand als anwesend bekannt.
 muster-none = Niemand passt dazu.
 muster-add = Jemand fehlt auf der Liste
 muster-added = Von Hand ergänzt
+muster-unrecorded = Von keiner Tür erfasst
 muster-left = Hat das Gebäude verlassen
 muster-last-door = Letzte Tür: { $door }, { $time }
 muster-arrived = Angekommen { $time }

@@ -4,7 +4,7 @@ bar-fire-drill = Fire drill
 bar-lockdown = Lockdown
 bar-lockdown-drill = Lockdown drill
 bar-plan-drill = Drill: { $plan }
-bar-also = also: { $name }
+bar-also = also:
 bar-sought = { $count } missing
 bar-others = { $count ->
     [one] +1 building
@@ -26,6 +26,7 @@ guidance-go-to = Go to:
 guidance-muster-point = Go to the muster point.
 guidance-wait = Do not go back before the all-clear.
 guidance-stay-out = Do not go in.
+guidance-if-inside = If you are inside:
 guidance-other-work = Other work
 guidance-none = No emergency is in force.
 
@@ -42,6 +43,7 @@ situation-check-doors = { $count ->
 }
 situation-roll-call = Take the roll call
 situation-all-clear = Give the all-clear
+situation-reset = Reset “{ $input }”: it is still in alarm
 situation-doors-unknown = This gateway does not know what the doors have confirmed.
 muster-only-not-reached = { $count } not reached
 muster-only = Only

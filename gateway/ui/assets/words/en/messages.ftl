@@ -36,6 +36,10 @@ why-unknown-recipient = The service does not know this recipient.
 ## Messages
 message-fire = Fire. Leave { $place } now.
 message-emergency = { $title }: { $place }
+message-stay-out = { $title }. Do not go in: { $place }
+message-over = All clear: { $place }
+message-drill-over = The drill is over: { $place }
+message-calm = No emergency is in force there any more.
 message-drill = Drill: { $news }
 message-no-drill = Not a drill: { $news }
 message-no-lift = Do not use the lifts.

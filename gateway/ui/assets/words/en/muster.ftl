@@ -12,6 +12,7 @@ muster-empty = No one is known to be inside.
 muster-none = No one matches.
 muster-add = Somebody is not on the list
 muster-added = Added by hand
+muster-unrecorded = No door has recorded them
 muster-left = Has left
 muster-last-door = Last door: { $door }, { $time }
 muster-arrived = Arrived { $time }

@@ -1,18 +1,18 @@
 //! What a plan does besides doors, in whichever group runs it: its record, its event, its messages and outputs, and its all-clear.
 
-use super::outputs;
+use super::{inputs, outputs};
 use crate::core::context::ApplyContext;
 use crate::core::relay::{self, Receivers};
 use crate::core::work_items;
 use crate::emergencies::all_clear;
 use crate::state::changes::Topic;
 use crate::state::effect::{Effect, EffectClass, Owner, Request};
-use crate::state::emergency::{Purpose, RunningPlan, SITE_OF_WORK_ITEM};
+use crate::state::emergency::{FireMeanwhile, Purpose, RunningPlan, SITE_OF_WORK_ITEM};
 use crate::state::work_item::WorkItemKind;
 use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::event::OwnEvent;
-use spalla_shared::id::{Actor, WorkItemId};
+use spalla_shared::id::{Actor, EffectId, WorkItemId};
 use spalla_shared::resource::EmergencyPlan;
 use spalla_shared::resource::emergency_plan::AllClear;
 use spalla_shared::value::Value;
@@ -30,6 +30,9 @@ pub fn is_of_plan(effect: &Effect) -> bool {
 /// `was_drill`: people have heard of a drill, and may take this for a part of it.
 pub(super) fn announce_start(context: &mut ApplyContext, id: &str, was_drill: bool) {
     let Some(running) = context.state.emergencies.get(id).cloned() else { return };
+    for message in std::mem::take(&mut context.state.emergencies.end_messages) {
+        context.close_effect(message);
+    }
     record(context, &running, AuditAction::EmergencyStarted, &running.by, running.reason.as_ref());
     raise(context, &running, OwnEvent::EmergencyStarted);
     outputs::switch_on(context, &running);
@@ -37,7 +40,7 @@ pub(super) fn announce_start(context: &mut ApplyContext, id: &str, was_drill: bo
     ask_for_all_clear(context, id);
 }
 
-/// `running` is no longer in the state.
+/// `running` is no longer in the state. People hear only of the end of the last emergency, because they take it to mean that all is well.
 pub(super) fn announce_end(context: &mut ApplyContext, running: &RunningPlan, by: &Actor, reason: Option<&Arc<str>>) {
     record(context, running, AuditAction::EmergencyEnded, by, reason);
     raise(context, running, OwnEvent::EmergencyEnded);
@@ -46,6 +49,9 @@ pub(super) fn announce_end(context: &mut ApplyContext, running: &RunningPlan, by
     for message in &running.messages {
         context.close_effect(*message);
     }
+    if context.state.group.site().is_some() && context.state.emergencies().is_empty() {
+        context.state.emergencies.end_messages = open_messages(context, running, &[("hasEnded", Value::Bool(true))]);
+    }
 }
 
 pub(super) fn send_messages(context: &mut ApplyContext, id: &str, was_drill: bool) {
@@ -53,33 +59,49 @@ pub(super) fn send_messages(context: &mut ApplyContext, id: &str, was_drill: boo
     for earlier in &running.messages {
         context.close_effect(*earlier);
     }
-    let plan = &running.plan;
-    let muster_point = plan.roll_call.as_ref().and_then(|roll_call| roll_call.muster_point.as_ref());
-    let mut messages = Vec::new();
-    for message in &plan.tell {
-        let mut fields = describe(&running);
-        fields.extend([
-            ("text", text_or_null(message.text.as_ref().or(plan.instruction.as_ref()))),
-            ("musterPoint", text_or_null(muster_point)),
-            ("wasDrill", Value::Bool(was_drill && running.purpose == Purpose::Real)),
-            ("hasRollCall", Value::Bool(plan.roll_call.is_some())),
-        ]);
-        let to = if *message.to == *EmergencyPlan::INSIDE { format!("site:{}", running.site).into() } else { message.to.clone() };
-        let request = Request::Notify { to, template: TEMPLATE.into(), data: Value::object(fields), via: message.via.clone() };
-        messages.push(context.open_effect(Owner::Detached, EffectClass::Neutral, context.now.plus(MESSAGE_DEADLINE_MS), request));
-    }
+    let roll_call = running.plan.roll_call.as_ref();
+    let news = [
+        ("musterPoint", text_or_null(roll_call.and_then(|roll_call| roll_call.muster_point.as_ref()))),
+        ("wasDrill", Value::Bool(was_drill && running.purpose == Purpose::Real)),
+        ("hasRollCall", Value::Bool(roll_call.is_some())),
+        ("isAfterFire", Value::Bool(running.fire == Some(FireMeanwhile::Ended))),
+    ];
+    let messages = open_messages(context, &running, &news);
     if let Some(running) = context.state.emergencies.get_mut(id) {
         running.messages = messages;
     }
     context.changed(Topic::Muster);
 }
 
-/// Replaces a question that has votes, so that these no longer count.
+fn open_messages(context: &mut ApplyContext, running: &RunningPlan, news: &[(&'static str, Value)]) -> Vec<EffectId> {
+    let mut messages = Vec::new();
+    for message in &running.plan.tell {
+        let is_for_inside = *message.to == *EmergencyPlan::INSIDE;
+        // It could keep people in a burning building.
+        if is_for_inside && running.fire == Some(FireMeanwhile::InForce) {
+            continue;
+        }
+        let mut fields = describe(running);
+        fields.extend_from_slice(news);
+        fields.push(("text", text_or_null(message.text.as_ref().or(running.plan.instruction.as_ref()))));
+        fields.push(("since", Value::Int(running.since.millis())));
+        let to = if is_for_inside { format!("site:{}", running.site).into() } else { message.to.clone() };
+        let request = Request::Notify { to, template: TEMPLATE.into(), data: Value::object(fields), via: message.via.clone() };
+        messages.push(context.open_effect(Owner::Detached, EffectClass::Neutral, context.now.plus(MESSAGE_DEADLINE_MS), request));
+    }
+    messages
+}
+
+/// Replaces a question that has votes, so that these no longer count. There is none while an input is in alarm.
 pub(super) fn ask_for_all_clear(context: &mut ApplyContext, id: &str) {
     let Some(running) = context.state.emergencies.get(id).cloned() else { return };
     // No button reaches the mesh group.
     let in_mesh = running.stand_in.as_ref().map(|_| AllClear { role: "guard".into(), approvals: None });
     let Some(ended_by) = running.plan.ended_by.clone().or(in_mesh) else { return };
+    if !inputs::in_alarm(context.state, &running).is_empty() {
+        withdraw(context, running.all_clear.as_ref());
+        return set_question(context, id, None);
+    }
     let open = running.all_clear.as_ref().and_then(|item| context.state.work_items.get(item));
     if open.is_some_and(|item| item.votes.is_empty()) {
         return;
@@ -97,17 +119,27 @@ pub(super) fn ask_for_all_clear(context: &mut ApplyContext, id: &str) {
     }
     let item = work_items::open_without_flow(context, format!("role:{}", ended_by.role).into(), kind, Value::object(data));
     all_clear::fit_open(context.state, &item);
-    if let Some(running) = context.state.emergencies.get_mut(id) {
-        running.all_clear = Some(item);
-    }
+    set_question(context, id, Some(item));
 }
 
-/// Nothing else could end these plans.
-pub(super) fn replace_lost_questions(context: &mut ApplyContext) {
+fn set_question(context: &mut ApplyContext, id: &str, item: Option<WorkItemId>) {
+    if let Some(running) = context.state.emergencies.get_mut(id) {
+        running.all_clear = item;
+    }
+    context.changed(Topic::WorkItems);
+}
+
+/// A plan with an all-clear has an open question exactly when none of its inputs is in alarm. Nothing else could end it.
+pub(super) fn fit_questions(context: &mut ApplyContext) {
     let state = &*context.state;
-    let is_lost = |running: &&RunningPlan| running.all_clear.as_ref().is_some_and(|item| !state.work_items.contains_key(item));
-    let lost: Vec<Arc<str>> = state.emergencies.running.iter().filter(is_lost).map(|running| running.id.clone()).collect();
-    for id in lost {
+    let mut unfitting = Vec::new();
+    for running in state.emergencies.running.iter().filter(|running| running.plan.ended_by.is_some()) {
+        let is_asked = running.all_clear.as_ref().is_some_and(|item| state.work_items.contains_key(item));
+        if is_asked != inputs::in_alarm(state, running).is_empty() {
+            unfitting.push(running.id.clone());
+        }
+    }
+    for id in unfitting {
         ask_for_all_clear(context, &id);
     }
 }

@@ -7,9 +7,10 @@ use crate::emergencies::orders::{self, Target};
 use crate::emergencies::{drill, muster, safe_marks};
 use crate::state::State;
 use crate::state::door_mode::ModeOrder;
-use crate::state::emergency::{Purpose, RunningPlan};
-use spalla_shared::id::{Actor, AreaName, SiteId};
+use crate::state::emergency::{FireMeanwhile, Purpose, RunningPlan};
+use spalla_shared::id::{Actor, AreaName, DeviceId, SiteId};
 use spalla_shared::resource::EmergencyPlan;
+use spalla_shared::resource::emergency_plan::DoorAction;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -19,6 +20,8 @@ pub(crate) struct Start {
     pub purpose: Purpose,
     pub by: Actor,
     pub reason: Option<Arc<str>>,
+    /// The device whose level has raised the alarm.
+    pub input: Option<DeviceId>,
 }
 
 impl Start {
@@ -34,6 +37,8 @@ impl Start {
             by: self.by,
             reason: self.reason,
             present: BTreeSet::new(),
+            inputs: self.input.into_iter().map(|input| (input, true)).collect(),
+            fire: None,
             all_clear: None,
             messages: Vec::new(),
             stand_in: None,
@@ -41,10 +46,11 @@ impl Start {
     }
 }
 
-/// The alarm of a device belongs to a drill only if a warden has announced one. During a drill that needs no alarm, it is real.
+/// The alarm of a device belongs to a drill only if a warden has announced one. During any other emergency or drill, it is real.
 pub(super) fn start_by_alarm(context: &mut ApplyContext, alarm: Start) {
     let state = &*context.state;
-    let is_announced = alarm.plan.fire && state.roll_call.expects_alarm(context.now) && drills(state).is_empty();
+    let is_alone = state.emergencies.running.iter().all(|running| running.purpose == Purpose::AnnouncedDrill);
+    let is_announced = alarm.plan.fire && is_alone && state.roll_call.expects_alarm(context.now);
     start(context, Start { purpose: if is_announced { Purpose::AnnouncedDrill } else { Purpose::Real }, ..alarm });
 }
 
@@ -61,7 +67,7 @@ pub(super) fn start(context: &mut ApplyContext, start: Start) {
     }
     let same = context.state.emergencies.find(&start.site, start.plan.short_name());
     match same.map(|running| (running.id.clone(), running.purpose)) {
-        Some((id, Purpose::Real | Purpose::AnnouncedDrill)) => repeat(context, &id),
+        Some((id, Purpose::Real | Purpose::AnnouncedDrill)) => repeat(context, &id, start.input),
         Some((_, Purpose::Drill)) if start.purpose == Purpose::Drill => {}
         Some((_, Purpose::Drill)) | None => {
             let running = start.into_running(context);
@@ -82,11 +88,13 @@ fn begin(context: &mut ApplyContext, mut running: RunningPlan, was_drill: bool) 
         }
     }
     running.present = context.state.people_in_areas(&running.site, &running.roll_call_areas());
-    let (id, is_drill) = (running.id.clone(), running.purpose == Purpose::Drill);
+    let id = running.id.clone();
+    let is_drill = running.purpose == Purpose::Drill;
     context.state.emergencies.running.push(running);
     if !is_drill {
         end_drills(context);
     }
+    follow_fires(context);
     announcement::announce_start(context, &id, was_drill);
 }
 
@@ -99,10 +107,11 @@ fn renew_roll_call(context: &mut ApplyContext, running: &RunningPlan) {
 }
 
 /// A further alarm. Whoever has voted for the all-clear did not know of it.
-fn repeat(context: &mut ApplyContext, id: &str) {
+fn repeat(context: &mut ApplyContext, id: &str, input: Option<DeviceId>) {
     let now = context.now;
     if let Some(running) = context.state.emergencies.get_mut(id) {
         running.alarm_at = now;
+        running.inputs.extend(input.map(|input| (input, true)));
     }
     announcement::ask_for_all_clear(context, id);
 }
@@ -135,8 +144,26 @@ pub(crate) fn follow_orders(context: &mut ApplyContext) -> bool {
     if !context.state.is_drill() {
         correct_announced_drills(context);
     }
-    announcement::replace_lost_questions(context);
+    follow_fires(context);
+    announcement::fit_questions(context);
     !context.events.is_empty()
+}
+
+/// A plan that locks doors gives way to a fire. If it outlasts the fire, people must learn that they cannot go back in.
+fn follow_fires(context: &mut ApplyContext) {
+    let is_burning = context.state.emergencies().iter().any(|emergency| emergency.is_fire);
+    let mut outlasting = Vec::new();
+    for running in context.state.emergencies.running.iter_mut().filter(|running| running.plan.does(DoorAction::Lock)) {
+        if is_burning {
+            running.fire = Some(FireMeanwhile::InForce);
+        } else if running.fire == Some(FireMeanwhile::InForce) {
+            running.fire = Some(FireMeanwhile::Ended);
+            outlasting.push(running.id.clone());
+        }
+    }
+    for id in outlasting {
+        announcement::send_messages(context, &id, false);
+    }
 }
 
 fn follow_lockdowns(context: &mut ApplyContext, site: &SiteId, was_drill: bool) {
@@ -157,7 +184,8 @@ fn follow_lockdowns(context: &mut ApplyContext, site: &SiteId, was_drill: bool) 
     let Some(plan) = context.state.plan_at(site, EmergencyPlan::LOCKDOWN).cloned() else { return };
     for order in lockdowns.into_iter().filter(|order| followed.iter().all(|(_, area)| *area != order.area)) {
         end_drill_label(context, &plan);
-        let start = Start { site: site.clone(), plan: plan.clone(), purpose: Purpose::Real, by: order.by, reason: order.reason };
+        let start =
+            Start { site: site.clone(), plan: plan.clone(), purpose: Purpose::Real, by: order.by, reason: order.reason, input: None };
         let running = RunningPlan { area: order.area, since: order.since, ..start.into_running(context) };
         begin(context, running, was_drill);
     }

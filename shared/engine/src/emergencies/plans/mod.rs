@@ -5,10 +5,11 @@
 //!                                                     `announcement`: messages, outputs, the question for the all-clear
 //! event of a device, in the mesh group -> `stand_in`: waits for the building, and releases its doors if it does not answer
 //! ```
-//! Only people end a plan.
+//! Only people end a plan, and only when its `inputs` are reset.
 
 pub mod announcement;
 pub(crate) mod doors;
+mod inputs;
 mod lifecycle;
 pub(crate) mod outputs;
 pub mod queries;
@@ -46,6 +47,7 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &EmergencyCommand) -> 
             Ok(Accepted::Applied)
         }
         EmergencyCommand::End { plan, reason, by } => end_by_button(context, plan, reason, by),
+        EmergencyCommand::Level { input, is_in_alarm } => Ok(inputs::record_level(context, input, *is_in_alarm)),
         EmergencyCommand::TakeOver { plan, alarm_at, by } => take_over(context, plan, *alarm_at, by),
         EmergencyCommand::HandOver { id, is_in_force } => Ok(stand_in::hand_over(context, id, *is_in_force)),
         EmergencyCommand::Report { site, in_force } => Ok(stand_in::record_report(context, site, in_force)),
@@ -56,7 +58,8 @@ pub(crate) fn handle(context: &mut ApplyContext, command: &EmergencyCommand) -> 
 pub(crate) fn handle_event(context: &mut ApplyContext, event: &Event, is_relayed: bool) {
     let Some(device) = event.source_device() else { return };
     for (site, plan) in context.state.plans_started_by(event) {
-        let start = Start { site, plan, purpose: Purpose::Real, by: Actor::device(&device), reason: None };
+        let input = inputs::input_of(context.state, event);
+        let start = Start { site, plan, purpose: Purpose::Real, by: Actor::device(&device), reason: None, input };
         if context.state.group.site().is_some() {
             lifecycle::start_by_alarm(context, start);
         } else if !is_relayed || start.site != device.site() {
@@ -67,8 +70,11 @@ pub(crate) fn handle_event(context: &mut ApplyContext, event: &Event, is_relayed
 
 /// Ends the plan whose all-clear the answer has decided.
 pub(crate) fn work_item_answered(context: &mut ApplyContext, item: &WorkItemId, by: &Actor) {
+    if context.state.work_items.contains_key(item) {
+        return;
+    }
     let asking = context.state.emergencies.running.iter().find(|running| running.all_clear.as_ref() == Some(item));
-    let Some(running) = asking.filter(|_| !context.state.work_items.contains_key(item)) else { return };
+    let Some(running) = asking else { return };
     let id = running.id.clone();
     if running.stand_in.is_some() {
         stand_in::end(context, &id, by);
@@ -83,7 +89,7 @@ fn start_by_button(context: &mut ApplyContext, name: &str, purpose: Purpose, by:
     if purpose == Purpose::Drill && lifecycle::has_real_emergency(context.state) {
         return Err(Rejection::new("conflict", "a drill cannot start during a real emergency; end that first"));
     }
-    lifecycle::start(context, Start { site, plan, purpose, by: by.clone(), reason: Some(reason.clone()) });
+    lifecycle::start(context, Start { site, plan, purpose, by: by.clone(), reason: Some(reason.clone()), input: None });
     Ok(())
 }
 
@@ -93,6 +99,10 @@ fn end_by_button(context: &mut ApplyContext, name: &str, reason: &Arc<str>, by: 
     let Some(running) = context.state.emergencies.find(&site, name) else { return Ok(Accepted::Duplicate) };
     if running.follows_lockdown() {
         return Err(Rejection::new("invalid", "policies apply to the end of a lockdown; use its own button"));
+    }
+    if let Some(input) = inputs::in_alarm(context.state, running).first() {
+        let title = context.state.device_title(input).unwrap_or(input.as_str());
+        return Err(Rejection::new("conflict", format!("“{title}” still reports the fire; reset the panel first")));
     }
     if running.plan.ended_by.is_some() && running.purpose != Purpose::Drill {
         return Err(Rejection::new("invalid", "this plan ends with its all-clear; answer that work item"));
@@ -109,7 +119,7 @@ fn take_over(context: &mut ApplyContext, name: &str, alarm_at: Timestamp, by: &A
     if is_known || context.state.has_plan_ended_since(name, alarm_at) {
         return Ok(Accepted::Duplicate);
     }
-    lifecycle::start_by_alarm(context, Start { site, plan, purpose: Purpose::Real, by: by.clone(), reason: None });
+    lifecycle::start_by_alarm(context, Start { site, plan, purpose: Purpose::Real, by: by.clone(), reason: None, input: None });
     Ok(Accepted::Applied)
 }
 

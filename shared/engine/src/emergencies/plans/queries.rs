@@ -1,12 +1,12 @@
 //! What gateways ask about emergency plans and the emergencies that are in force.
 
-use super::doors;
+use super::{doors, inputs};
 use crate::doors::modes::DoorMode;
 use crate::doors::modes::summary::{self, DoorSummary};
 use crate::emergencies::evacuation::evacuations;
 use crate::state::State;
 use crate::state::door_mode::ModeOrder;
-use crate::state::emergency::{Emergency, Purpose, RunningPlan};
+use crate::state::emergency::{Emergency, FireMeanwhile, Purpose, RunningPlan};
 use spalla_shared::event::{DEVICE_EVENTS, Event};
 use spalla_shared::id::{AreaName, DeviceId, PersonId, SiteId};
 use spalla_shared::resource::EmergencyPlan;
@@ -97,7 +97,7 @@ impl State {
     }
 
     fn own_emergencies(&self) -> Vec<Emergency> {
-        let mut all: Vec<Emergency> = self.emergencies.running.iter().map(of_plan).collect();
+        let mut all: Vec<Emergency> = self.emergencies.running.iter().map(|running| of_plan(self, running)).collect();
         for order in self.door_modes.orders.iter().filter(|order| order.plan.is_none()) {
             let new = Emergency { is_drill: self.is_drill(), ..of_order(order) };
             let is_of_orders = |known: &Emergency| known.plan.as_deref().is_none_or(|name| name == EmergencyPlan::LOCKDOWN);
@@ -124,7 +124,7 @@ impl State {
             let is_announced = running.stand_in.as_ref().is_some_and(|stand_in| stand_in.is_announced);
             if is_announced {
                 all.retain(|known| !is_reported(known));
-                all.push(of_plan(running));
+                all.push(of_plan(self, running));
             }
         }
         for (site, since) in evacuations(self) {
@@ -136,7 +136,7 @@ impl State {
     }
 }
 
-fn of_plan(running: &RunningPlan) -> Emergency {
+fn of_plan(state: &State, running: &RunningPlan) -> Emergency {
     let plan = &running.plan;
     Emergency {
         site: running.site.clone(),
@@ -155,6 +155,8 @@ fn of_plan(running: &RunningPlan) -> Emergency {
         roll_call_areas: running.roll_call_areas(),
         muster_point: plan.roll_call.as_ref().and_then(|roll_call| roll_call.muster_point.clone()),
         all_clear: running.all_clear.clone(),
+        inputs_in_alarm: inputs::in_alarm(state, running),
+        is_after_fire: running.fire == Some(FireMeanwhile::Ended),
         is_stand_in: running.stand_in.is_some(),
     }
 }

@@ -64,7 +64,7 @@ fn messages(building: &Building, keys: &[&str]) -> Vec<String> {
     let effects = building.group.state.effects.values().filter(|effect| is_of_plan(effect));
     let describe = |request: &Request| {
         let Request::Notify { to, data, .. } = request else { unreachable!() };
-        format!("{to} {}", keys.iter().map(|key| data.get(key).unwrap().to_json()).collect::<Vec<_>>().join(" "))
+        format!("{to} {}", keys.iter().map(|key| data.get(key).unwrap_or(&Value::Null).to_json()).collect::<Vec<_>>().join(" "))
     };
     effects.map(|effect| describe(&effect.request)).collect()
 }
@@ -227,7 +227,10 @@ fn every_lockdown_follows_the_plan_of_that_name_and_ends_as_before() {
     let past_policies = EmergencyCommand::End { plan: "lockdown".into(), reason: "Over".into(), by: Actor::user("anna") };
     building.group.apply(Command::Emergency(past_policies)).reply.unwrap_err();
     building.end_lockdown();
-    assert_eq!((building.door(DOOR).0, in_force(&building), messages(&building, &[])), (Normal, vec![], vec![]));
+    assert_eq!((building.door(DOOR).0, in_force(&building)), (Normal, vec![]));
+    assert_eq!(messages(&building, &["hasEnded"]), ["role:guard true", "site:hq true"]);
+    building.lock_down();
+    assert_eq!(messages(&building, &["hasEnded"]), ["role:guard null", "site:hq null"], "a late all-clear would contradict it");
 }
 
 #[test]
@@ -283,6 +286,85 @@ fn a_fire_starts_the_plan_of_its_zone_with_the_roll_call_of_its_wing_and_any_oth
     assert_eq!(roll_call(&building), ("anna ben".into(), 1), "who was there at the alarm, and who has entered since");
     fire_in_zone(&mut building, "4");
     assert_eq!((in_force(&building).len(), roll_call(&building)), (2, ("anna ben cem".into(), 0)));
+}
+
+#[test]
+fn a_fire_cannot_end_while_a_connected_input_of_it_is_in_alarm() {
+    for ended_by in ["", ", ended_by: { role: guard }"] {
+        let mut building = with_plans(&file("config/profiles/shelly-fire-input.yaml"));
+        building.declare(&format!("{{ kind: emergency-plan, name: fire, fire: true, doors: [ {{ mode: release }} ]{ended_by} }}"));
+        for input in ["west", "east"] {
+            let parameters = "{ contact: normally-open, prefix: shelly }";
+            building.declare(&format!("{{ kind: device, id: hq/{input}, profile: shelly-fire-input, parameters: {parameters} }}"));
+            building.connect(&format!("hq/{input}"));
+            let event = building.event_of(input, "spalla.device.fire-confirmed", "{}");
+            building.apply(Command::Event { event, historical: false });
+        }
+        let assert_held = |building: &mut Building| {
+            let end = EmergencyCommand::End { plan: "fire".into(), reason: "Over".into(), by: Actor::user("anna") };
+            assert_eq!(&*building.group.apply(Command::Emergency(end)).reply.unwrap_err().code, "conflict");
+            assert_eq!(building.group.state.emergencies()[0].all_clear, None);
+            assert!(building.group.state.work_items.is_empty());
+        };
+        let level = |input: &str, is_in_alarm| Command::Emergency(EmergencyCommand::Level { input: input.into(), is_in_alarm });
+        assert_held(&mut building);
+        building.apply(level("hq/west", false));
+        assert_held(&mut building);
+        building.apply(level("hq/east", false));
+        building.apply(level("hq/east", true));
+        assert_held(&mut building);
+        building.disconnect("hq/east");
+        if ended_by.is_empty() {
+            end(&mut building, "fire");
+        } else {
+            building.vote("all-clear");
+        }
+        assert_eq!((building.door(DOOR).0, in_force(&building)), (Normal, vec![]), "{ended_by}");
+    }
+}
+
+#[test]
+fn a_plan_that_locks_keeps_no_one_in_during_a_fire_and_everybody_out_after_it() {
+    for is_fire_first in [false, true] {
+        let mut building = with_plans(&file("config/plans/lockdown.yaml"));
+        building.declare("{ kind: emergency-plan, name: fire, fire: true, doors: [ { mode: release } ], tell: [ { to: 'user:ben' } ] }");
+        if is_fire_first {
+            building.confirm_fire();
+            building.lock_down();
+            assert_eq!(messages(&building, &["plan"]), [r#"user:ben "fire""#, r#"role:guard "lockdown""#]);
+        } else {
+            building.lock_down();
+            building.confirm_fire();
+        }
+        end(&mut building, "fire");
+        assert!(building.group.state.emergencies()[0].is_after_fire);
+        assert_eq!(messages(&building, &["isAfterFire", "hasEnded"]), ["role:guard true null", "site:hq true null"]);
+    }
+}
+
+#[test]
+fn a_roll_call_waits_for_all_staff_unless_the_doors_show_who_is_inside() {
+    let entrance_only = "{ kind: device, id: hq/exit-reader, profile: qr-reader, opens: hq/door-1 }";
+    for (has_exit_reader, has_anna_entered, expected) in [(false, false, "anna ben"), (false, true, "anna"), (true, false, "")] {
+        for plan in ["fire", "lockdown"] {
+            let mut building = with_lockdown_flows("shelly-strike");
+            building.declare(&file(&format!("config/plans/{plan}.yaml")));
+            if !has_exit_reader {
+                building.declare(entrance_only);
+            }
+            if has_anna_entered {
+                let at = building.group.at;
+                let seen = LastSeen { inside: true, site: "hq".into(), zone: None, device: "hq/reader".into(), at, offset_ms: 0 };
+                building.group.state.presence.insert("anna".into(), seen);
+            }
+            building.wait_s(1);
+            assert!(start(&mut building, plan, false));
+            let site = &building.group.state;
+            let list = site.roll_call_list(site.site_roll_call(&"hq".into()), building.group.at, LogOffset::default());
+            let people: Vec<&str> = list.entries.iter().map(|entry| &*entry.person).collect();
+            assert_eq!(people.join(" "), expected, "{plan}");
+        }
+    }
 }
 
 #[test]

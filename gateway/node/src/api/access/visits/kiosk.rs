@@ -29,7 +29,8 @@ pub fn routes() -> Routes {
 
 async fn show(app: App, principal: Principal, _: ShowKiosk) -> Result<Data<Kiosk>, ApiError> {
     let site = site(&app, &principal)?;
-    let (pause, guidance) = (pause(&app, &site).map(str::to_owned), crate::api::access::guidance::at_site(&app, &site));
+    let pause = pause(&app, &site).map(str::to_owned);
+    let guidance = crate::api::access::guidance::at_site(&app, &site);
     let mesh = app.group.state().read();
     let reception = booking::reception(&mesh, &site, None)?;
     let data = Kiosk {
