@@ -290,7 +290,7 @@ fn a_fire_starts_the_plan_of_its_zone_with_the_roll_call_of_its_wing_and_any_oth
 
 #[test]
 fn a_fire_cannot_end_while_a_connected_input_of_it_is_in_alarm() {
-    for ended_by in ["", ", ended_by: { role: guard }"] {
+    for ended_by in ["", ", ended_by: { role: guard, approvals: 2 }"] {
         let mut building = with_plans(&file("config/profiles/shelly-fire-input.yaml"));
         building.declare(&format!("{{ kind: emergency-plan, name: fire, fire: true, doors: [ {{ mode: release }} ]{ended_by} }}"));
         for input in ["west", "east"] {
