@@ -267,6 +267,9 @@ test("a building that is cut off is unknown, and a phone without a connection ke
     await page.getByText(/No connection.* as of/i).filter({ visible: true }).first().waitFor();
     await shoot(page, `lost-${role}`);
   }
+  await nina.getByRole("button", { name: "I need help" }).click();
+  await nina.getByText("Assume that your answer was NOT recorded.").waitFor();
+  await shoot(nina, "lost-answer");
   assert.equal(await countInSight(nina, ".order"), 1);
   assert.ok((await countInSight(wanda, ".person")) >= 6);
 });

@@ -130,7 +130,6 @@ test("a fire from the contact of one wing releases that wing, takes its roll cal
     "trigger.0": { label: "Fire alarm panel: Fire confirmed" },
     "area.0": { label: "West wing" },
     "mode.0": { label: "Release" },
-    "to.1": { label: "Everybody inside" },
     has_roll_call: true,
     muster_point: "West lawn",
     areas: ["west-wing"],

@@ -95,7 +95,9 @@ test("a fire drill releases the doors, reaches staff and guests, and names who w
   await nina.getByText("Leave the building now").waitFor();
   for (const person of [NINA, OMAR, ZOE]) await office.mailbox.read(person, /^Drill: Fire\. Leave SoHo studio now/);
   await tablet.getByText("Leave the building now").waitFor();
-  assert.deepEqual(await rollCall(gwen, "soho"), ["Omar Haddad", "Zoë O'Neill"]);
+  // The office records no exits, so those whom no door has seen may be inside too.
+  const listed = await rollCall(gwen, "soho");
+  assert.deepEqual(listed, ["Gwen Ortiz", "Nina Park", "Omar Haddad", "Zoë O'Neill", "olive@operator.example"]);
   await gwen.shows("1 not reached");
   await gwen.locator("#emergency", { hasText: /Fire drill · SoHo studio.*1 door not confirmed/s }).waitFor();
   await gwen.save("roll-call");
@@ -109,7 +111,6 @@ test("a fire drill releases the doors, reaches staff and guests, and names who w
   assert.match(await gwen.innerText("#situation"), /1 of 2 doors confirmed. Not confirmed: The Loft \(no connection\)/);
   assert.match(await gwen.locator(".door-row", { hasText: "Front door" }).innerText(), /Release confirmed\s+Unlocked/);
 
-  // No door has seen Nina, who is in the building all the same.
   const desktop = nina.viewportSize();
   await nina.setViewportSize(PHONE.viewport);
   await nina.open("/");
@@ -117,19 +118,20 @@ test("a fire drill releases the doors, reaches staff and guests, and names who w
   await nina.save("employee-phone");
   await nina.press("I need help");
   await nina.shows("The roll call shows that you need help.");
-  assert.ok((await rollCall(gwen, "soho")).includes("Nina Park"));
   await nina.open("/");
   await nina.press("I am safe");
   await nina.shows("Do not go back before the all-clear.");
   await nina.setViewportSize(desktop);
 
   await gwen.open("/muster/soho");
-  for (const name of ["Omar Haddad", "Zoë O'Neill"]) await gwen.press("Safe", gwen.locator("li.person", { hasText: name }));
-  await until("all are safe", async () => (await gwen.reload(), (await gwen.innerText(".counts a[data-show='safe'] strong")) === "3"));
-  await hold(gwen, gwen.getByRole("button", { name: "Finish the roll call" }));
-  await until("its report is offered", async () => (await gwen.reload(), gwen.getByRole("link", { name: "CSV file" }).isVisible()));
+  for (const name of listed.filter((one) => one !== "Nina Park")) await gwen.press("Safe", gwen.locator("li.person", { has: gwen.locator(".name", { hasText: name }) }));
+  await until("all are safe", async () => (await gwen.reload(), (await gwen.innerText(".counts a[data-show='safe'] strong")) === "5"));
   assert.doesNotMatch(await giveAllClear(gwen, "All clear in SoHo studio?"), /Not seen/, "all were safe");
   await until("the release has ended", async () => (await nina.reload(), (await nina.innerText("#emergency")) === ""));
+  await office.mailbox.read(OMAR, /^The drill is over: SoHo studio/);
+  await gwen.open("/muster/soho");
+  await hold(gwen, gwen.getByRole("button", { name: "Finish the roll call" }));
+  await until("its report is offered", async () => (await gwen.reload(), gwen.getByRole("link", { name: "CSV file" }).isVisible()));
   await tablet.locator("#code").waitFor();
   await office.operator.open("/audit");
   await office.operator.open(await office.operator.locator(".visit-case h3 a").first().getAttribute("href"));

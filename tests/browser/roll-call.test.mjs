@@ -49,10 +49,12 @@ test("somebody whom another guard adds is counted at once, and moves no row", as
   await row(gus, "Victor").locator("[value=safe]").hover();
   await add(greta, "Dora Down", "needs-help");
   await row(gus, "Dora", "needs-help").waitFor();
-  assert.deepEqual(await gus.locator(".person .name strong").allTextContents(), ["Victor Vale", "Dora Down"]);
+  // No door of the mill has seen its staff.
+  const staff = ["Greta Guard", "Gus Guard", "olive@operator.example"];
+  assert.deepEqual(await gus.locator(".person .name strong").allTextContents(), [...staff, "Victor Vale", "Dora Down"]);
   assert.equal(await gus.innerText(".counts [data-show=needs-help] strong"), "1");
   await gus.click("[data-apply]");
-  assert.deepEqual(await gus.locator(".person .name strong").allTextContents(), ["Dora Down", "Victor Vale"]);
+  assert.deepEqual(await gus.locator(".person .name strong").allTextContents(), ["Dora Down", "Victor Vale", ...staff]);
 });
 
 test("Undo asks before it removes somebody who was added", async () => {
@@ -62,12 +64,12 @@ test("Undo asks before it removes somebody who was added", async () => {
   assert.equal(await row(gus, "Dora", "needs-help").count(), 1);
 });
 
-test("the roll call is finished only when everybody is safe, and the open page of the all-clear names who is not", async () => {
-  await gus.getByText("You can finish it when everybody is safe").waitFor();
+test("the roll call is not finished during the fire, and the open page of the all-clear names who is not safe", async () => {
+  for (const name of ["Victor", "Dora", "Greta", "Gus", "olive"]) await gus.locator(".person", { has: gus.locator(".name", { hasText: name }) }).locator("[value=safe]").click();
+  await until("all are safe", async () => (await gus.reload(), (await gus.innerText(".counts [data-show=safe] strong")) === "5"));
+  await gus.getByText("You can finish it after the all-clear").waitFor();
   assert.equal(await finish(gus).count(), 0);
   await gus.save("not-finished");
-  for (const name of ["Victor", "Dora"]) await row(gus, name).locator("[value=safe]").click();
-  await finish(gus).waitFor();
 
   await greta.open("/my-work");
   await greta.shows("All clear for re-entry?");

@@ -27,6 +27,16 @@ pub fn by_site(mut all: Vec<Emergency>) -> BTreeMap<SiteId, Emergency> {
     gravest
 }
 
+/// For those who respond: a fire comes first also if it is a drill, because it keeps the doors released.
+pub fn at_doors(all: &[Emergency], site: &SiteId) -> Option<Emergency> {
+    let mut own: Vec<Emergency> = all.iter().filter(|one| one.site == *site).cloned().collect();
+    let has_roll_call = own.iter().any(|one| one.has_roll_call);
+    if own.iter().any(|one| one.is_fire) {
+        own.retain(|one| one.is_fire);
+    }
+    by_site(own).remove(site).map(|gravest| Emergency { has_roll_call, ..gravest })
+}
+
 /// A fire in a second wing must reach its people too, and must not send them the way of the first.
 fn widen(first: &mut Emergency, other: &Emergency) {
     first.has_roll_call |= other.has_roll_call;
@@ -80,7 +90,7 @@ pub fn title_of(emergency: &Emergency) -> Option<String> {
 /// `groups`: the mesh group and the group of the site.
 pub fn report(groups: &[GroupRef; 2], site: &SiteId) -> Option<ReportedEmergency> {
     let [mesh, own] = groups;
-    let emergency = by_site(own.state().read().emergencies()).remove(site)?;
+    let emergency = at_doors(&own.state().read().emergencies(), site)?;
     let now = own.now();
     let offset = offset_between(own, mesh);
     let of_site = own.state().read().site_roll_call(site);
@@ -127,6 +137,8 @@ mod tests {
         assert_eq!(shown(&[lockdown.clone(), west.clone()]), r#"fire 1 Some("Yard")"#);
         assert_eq!(shown(&[west.clone(), fire(Some("east"), "Yard")]), r#"fire 2 Some("Yard")"#);
         assert_eq!(shown(&[west.clone(), fire(None, "Street")]), "fire 0 None");
-        assert_eq!(shown(&[Emergency { is_drill: true, ..west }, lockdown]), "lockdown 0 None");
+        let during_drill = [Emergency { is_drill: true, ..west }, lockdown];
+        assert_eq!(shown(&during_drill), "lockdown 0 None");
+        assert!(at_doors(&during_drill, &"hq".into()).unwrap().is_fire, "a guard must not take released doors for locked ones");
     }
 }

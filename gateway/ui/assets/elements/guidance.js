@@ -1,6 +1,8 @@
 // Puts the instructions of an emergency aside, so that the page below can be used. Another emergency, or a drill that turns real, brings
 // them back. The bar always leads to them.
 
+import "./own-answers.js";
+
 const KEY = "spalla-guidance-put-aside";
 
 const region = document.getElementById("guidance");

@@ -53,7 +53,7 @@ fn mode(pointer: &str, control: super::field::Control) -> Field {
 
 /// What a new form begins with.
 pub fn defaults() -> Value {
-    json!({ "rest": "leave", "tell": [{ "to": "role:guard" }] })
+    json!({ "rest": "leave", "tell": [{ "to": "role:guard" }, { "to": "inside" }] })
 }
 
 /// `name`, in the building that the form has chosen.

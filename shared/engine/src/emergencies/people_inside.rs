@@ -82,11 +82,11 @@ impl Known {
         self
     }
 
-    /// If the doors of a building have seen no employee before the alarm, they do not show who works there. Everybody may then be inside
-    /// whom no door has seen at all.
+    /// Whoever no door has ever seen may be inside, unless the building records who comes and goes, and its staff have used its doors
+    /// before the alarm.
     pub fn add_unrecorded_staff(&mut self, mesh: &State, site: &SiteId, alarm_at: Timestamp) {
         let has_seen_staff = self.seen.iter().any(|(person, seen)| seen.site == *site && seen.at < alarm_at && mesh.has_person(person));
-        if has_seen_staff || mesh.records_presence(site) {
+        if has_seen_staff && mesh.records_presence(site) {
             return;
         }
         let unseen = mesh.active_people().filter(|person| !self.seen.contains_key(&person.id) && !is_only_kiosk(mesh, &person.id));

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::{Actor, AreaName, DeviceId, EffectId, PersonId, SiteId, WorkItemId};
 use spalla_shared::resource::EmergencyPlan;
+use spalla_shared::resource::emergency_plan::DoorAction;
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -23,6 +24,8 @@ pub struct EmergencyState {
     pub open_outputs: BTreeSet<EffectId>,
     /// The devices that have failed since `open_outputs` was last empty.
     pub failed_outputs: BTreeSet<DeviceId>,
+    /// Also of a drill.
+    pub fire_ended_at: Option<Timestamp>,
     /// The messages about the last end, which may still be under way. The next emergency stops them.
     pub end_messages: Vec<EffectId>,
 }
@@ -45,7 +48,7 @@ pub struct RunningPlan {
     pub present: BTreeSet<PersonId>,
     /// The inputs whose level has started it, and whether each is still in alarm.
     pub inputs: BTreeMap<DeviceId, bool>,
-    /// Only of a plan that locks doors.
+    /// Never of a plan for a fire.
     pub fire: Option<FireMeanwhile>,
     pub all_clear: Option<WorkItemId>,
     /// Its messages that may still be under way. They end with it.
@@ -63,10 +66,11 @@ pub enum Purpose {
     Drill,
 }
 
-/// A fire has sent people out of the building while the plan was in force.
+/// A fire has sent people out of the building while the plan was in force, or just before.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FireMeanwhile {
     InForce,
+    /// Or it is only a drill.
     Ended,
 }
 
@@ -187,6 +191,11 @@ impl RunningPlan {
     /// Whether it lasts as long as a lockdown, which buttons and flows start and end, instead of giving orders to doors itself.
     pub fn follows_lockdown(&self) -> bool {
         self.plan.is_lockdown() && self.purpose != Purpose::Drill
+    }
+
+    /// People are outside because of a fire, and its doors keep them there.
+    pub fn is_after_fire(&self) -> bool {
+        self.fire == Some(FireMeanwhile::Ended) && self.plan.does(DoorAction::Lock)
     }
 
     /// Empty: the whole building.

@@ -45,8 +45,11 @@ pub(crate) fn of_caller(app: &App, principal: &Principal) -> Vec<Guidance> {
             continue;
         }
         let may = |verb| principal.decide(&app.group.state().read(), verb, &Place::Site(site.clone())).is_ok();
-        let mut guidance = describe(app, &emergency);
-        if may(Verb::View) && (may(Verb::Lockdown) || principal.person().is_none()) {
+        let is_responder = may(Verb::View) && (may(Verb::Lockdown) || principal.person().is_none());
+        let at_doors = if is_responder { gravest_emergency::at_doors(&all, site) } else { None };
+        let emergency = at_doors.as_ref().unwrap_or(&emergency);
+        let mut guidance = describe(app, emergency);
+        if is_responder {
             guidance.reader = Reader::Responder;
         } else if may(Verb::View) && may(Verb::Muster) && guidance.has_roll_call {
             guidance.reader = Reader::Warden;
@@ -54,7 +57,7 @@ pub(crate) fn of_caller(app: &App, principal: &Principal) -> Vec<Guidance> {
             guidance.reader = Reader::Away;
         }
         if may(Verb::View) {
-            guidance.others = gravest_emergency::others(&all, &emergency);
+            guidance.others = gravest_emergency::others(&all, emergency);
         }
         if let Some(person) = principal.person() {
             add_answer(app, &mut guidance, person);

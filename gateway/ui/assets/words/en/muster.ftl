@@ -36,7 +36,7 @@ muster-isolated = The building is cut off from the others. The list shows what i
 muster-printed = Printed on { $date } at { $time }
 muster-finish = Finish the roll call
 muster-finish-help = In progress since { $time }. The marks are removed from this list, and the records keep them. During an emergency, people who are missing or need help stay on the list.
-muster-finish-later = You can finish it when everybody is safe, or after the all-clear.
+muster-finish-later = You can finish it after the all-clear.
 muster-remove-question = Remove % from the roll call? No one will look for this person. To change the mark, press another one instead.
 muster-finish-open = { $count ->
     [one] One person is not marked as safe.

@@ -14,7 +14,7 @@ use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::event::OwnEvent;
 use spalla_shared::id::{Actor, EffectId, WorkItemId};
 use spalla_shared::resource::EmergencyPlan;
-use spalla_shared::resource::emergency_plan::AllClear;
+use spalla_shared::resource::emergency_plan::{AllClear, Message};
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -63,8 +63,8 @@ pub(super) fn send_messages(context: &mut ApplyContext, id: &str, was_drill: boo
     let news = [
         ("musterPoint", text_or_null(roll_call.and_then(|roll_call| roll_call.muster_point.as_ref()))),
         ("wasDrill", Value::Bool(was_drill && running.purpose == Purpose::Real)),
-        ("hasRollCall", Value::Bool(roll_call.is_some())),
-        ("isAfterFire", Value::Bool(running.fire == Some(FireMeanwhile::Ended))),
+        ("hasRollCall", Value::Bool(roll_call.is_some() || running.is_after_fire())),
+        ("isAfterFire", Value::Bool(running.is_after_fire())),
     ];
     let messages = open_messages(context, &running, &news);
     if let Some(running) = context.state.emergencies.get_mut(id) {
@@ -74,18 +74,28 @@ pub(super) fn send_messages(context: &mut ApplyContext, id: &str, was_drill: boo
 }
 
 fn open_messages(context: &mut ApplyContext, running: &RunningPlan, news: &[(&'static str, Value)]) -> Vec<EffectId> {
-    let mut messages = Vec::new();
-    for message in &running.plan.tell {
-        let is_for_inside = *message.to == *EmergencyPlan::INSIDE;
-        // It could keep people in a burning building.
-        if is_for_inside && running.fire == Some(FireMeanwhile::InForce) {
-            continue;
+    let mut tell = running.plan.tell.clone();
+    let mut instruction = running.plan.instruction.as_ref();
+    let is_for_inside = |message: &Message| *message.to == *EmergencyPlan::INSIDE;
+    match running.fire {
+        // Its instruction could keep people in a burning building.
+        Some(FireMeanwhile::InForce) => {
+            tell.retain(|message| !is_for_inside(message));
+            instruction = None;
         }
+        // Those who have left wait for the all-clear.
+        Some(FireMeanwhile::Ended) if !tell.iter().any(is_for_inside) => {
+            tell.push(Message { to: EmergencyPlan::INSIDE.into(), text: None, via: None });
+        }
+        _ => {}
+    }
+    let mut messages = Vec::new();
+    for message in &tell {
         let mut fields = describe(running);
         fields.extend_from_slice(news);
-        fields.push(("text", text_or_null(message.text.as_ref().or(running.plan.instruction.as_ref()))));
+        fields.push(("text", text_or_null(message.text.as_ref().or(instruction))));
         fields.push(("since", Value::Int(running.since.millis())));
-        let to = if is_for_inside { format!("site:{}", running.site).into() } else { message.to.clone() };
+        let to = if is_for_inside(message) { format!("site:{}", running.site).into() } else { message.to.clone() };
         let request = Request::Notify { to, template: TEMPLATE.into(), data: Value::object(fields), via: message.via.clone() };
         messages.push(context.open_effect(Owner::Detached, EffectClass::Neutral, context.now.plus(MESSAGE_DEADLINE_MS), request));
     }
@@ -109,7 +119,14 @@ pub(super) fn ask_for_all_clear(context: &mut ApplyContext, id: &str) {
     withdraw(context, running.all_clear.as_ref());
     let title = context.state.sites.get(running.site.as_str()).map(|site| &*site.title).filter(|title| !title.is_empty());
     let building = title.unwrap_or(running.site.as_str());
-    let question = format!("{}: all clear in {building}?", running.plan.shown_title());
+    let plan = running.plan.shown_title();
+    let question = match inputs::not_reset(&running).next() {
+        Some(lost) => {
+            let input = context.state.device_title(lost).unwrap_or(lost.as_str());
+            format!("{plan}: “{input}” was still in alarm when it was lost. Check the panel. All clear in {building}?")
+        }
+        None => format!("{plan}: all clear in {building}?"),
+    };
     let choices = vec![all_clear::CHOICE.into()];
     let kind = WorkItemKind::Approval { question: question.into(), choices, quorum: ended_by.approvals.unwrap_or(1) };
     let site = Value::from(running.site.as_str());

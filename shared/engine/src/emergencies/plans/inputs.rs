@@ -4,6 +4,7 @@ use crate::command::Accepted;
 use crate::core::context::ApplyContext;
 use crate::state::State;
 use crate::state::changes::Topic;
+use crate::state::device::DeviceState;
 use crate::state::emergency::RunningPlan;
 use spalla_shared::event::{DEVICE_EVENTS, Event};
 use spalla_shared::id::DeviceId;
@@ -27,11 +28,15 @@ pub(super) fn record_level(context: &mut ApplyContext, input: &DeviceId, is_in_a
     Accepted::Applied
 }
 
-/// An input without a connection does not count: the fire may have destroyed it, and no one could report its reset.
+/// An input that is reported as lost does not count: the fire may have destroyed it, and no one could report its reset.
 pub(super) fn in_alarm(state: &State, running: &RunningPlan) -> Vec<DeviceId> {
-    let is_connected = |input: &DeviceId| state.devices.get(input).is_some_and(|known| known.attached.is_some());
-    let holding = running.inputs.iter().filter(|(input, is_in_alarm)| **is_in_alarm && is_connected(input));
-    holding.map(|(input, _)| input.clone()).collect()
+    let is_expected = |known: &DeviceState| known.attached.is_some() || known.outage.as_ref().is_some_and(|outage| !outage.is_reported);
+    not_reset(running).filter(|input| state.devices.get(*input).is_some_and(is_expected)).cloned().collect()
+}
+
+/// The inputs whose last known level is the alarm.
+pub(super) fn not_reset(running: &RunningPlan) -> impl Iterator<Item = &DeviceId> {
+    running.inputs.iter().filter(|(_, is_in_alarm)| **is_in_alarm).map(|(input, _)| input)
 }
 
 impl State {

@@ -10,9 +10,11 @@ use crate::state::door_mode::ModeOrder;
 use crate::state::emergency::{FireMeanwhile, Purpose, RunningPlan};
 use spalla_shared::id::{Actor, AreaName, DeviceId, SiteId};
 use spalla_shared::resource::EmergencyPlan;
-use spalla_shared::resource::emergency_plan::DoorAction;
 use std::collections::BTreeSet;
 use std::sync::Arc;
+
+/// So long after the end of a fire, people may still be outside.
+const RETURN_TIME_MS: u64 = 5 * 60_000;
 
 pub(crate) struct Start {
     pub site: SiteId,
@@ -49,6 +51,14 @@ impl Start {
 /// The alarm of a device belongs to a drill only if a warden has announced one. During any other emergency or drill, it is real.
 pub(super) fn start_by_alarm(context: &mut ApplyContext, alarm: Start) {
     let state = &*context.state;
+    // The level is raised again with each connection.
+    if let Some(input) = &alarm.input
+        && let Some(running) = state.emergencies.find(&alarm.site, alarm.plan.short_name())
+        && running.inputs.get(input) == Some(&true)
+    {
+        let id = running.id.clone();
+        return repeat(context, &id, alarm.input);
+    }
     let is_alone = state.emergencies.running.iter().all(|running| running.purpose == Purpose::AnnouncedDrill);
     let is_announced = alarm.plan.fire && is_alone && state.roll_call.expects_alarm(context.now);
     start(context, Start { purpose: if is_announced { Purpose::AnnouncedDrill } else { Purpose::Real }, ..alarm });
@@ -90,12 +100,28 @@ fn begin(context: &mut ApplyContext, mut running: RunningPlan, was_drill: bool) 
     running.present = context.state.people_in_areas(&running.site, &running.roll_call_areas());
     let id = running.id.clone();
     let is_drill = running.purpose == Purpose::Drill;
+    if !running.plan.fire {
+        running.fire = fire_at_start(context);
+    }
     context.state.emergencies.running.push(running);
     if !is_drill {
         end_drills(context);
     }
-    follow_fires(context);
     announcement::announce_start(context, &id, was_drill);
+}
+
+fn fire_at_start(context: &ApplyContext) -> Option<FireMeanwhile> {
+    let state = &*context.state;
+    if has_real_fire(state) {
+        return Some(FireMeanwhile::InForce);
+    }
+    let has_fire_drill = state.emergencies().iter().any(|emergency| emergency.is_fire);
+    let has_just_ended = state.emergencies.fire_ended_at.is_some_and(|at| context.now.since(at) <= RETURN_TIME_MS);
+    (has_fire_drill || has_just_ended).then_some(FireMeanwhile::Ended)
+}
+
+fn has_real_fire(state: &State) -> bool {
+    state.emergencies().iter().any(|emergency| emergency.is_fire && !emergency.is_drill)
 }
 
 /// An order to the doors does this by itself.
@@ -120,6 +146,9 @@ pub(super) fn end(context: &mut ApplyContext, id: &str, by: &Actor, reason: Opti
     let Some(running) = context.state.emergencies.take(id) else { return };
     if running.purpose != Purpose::Drill {
         context.state.emergencies.ended_at.insert(running.plan.short_name().into(), context.now);
+    }
+    if running.plan.fire {
+        context.state.emergencies.fire_ended_at = Some(context.now);
     }
     orders::end(context, by, |order| order.is_of_emergency(id));
     context.state.roll_call.emergency_ended_at = Some(context.now);
@@ -149,11 +178,11 @@ pub(crate) fn follow_orders(context: &mut ApplyContext) -> bool {
     !context.events.is_empty()
 }
 
-/// A plan that locks doors gives way to a fire. If it outlasts the fire, people must learn that they cannot go back in.
+/// Every other plan gives way to a fire. If it outlasts the fire, people must learn of it before they go back in.
 fn follow_fires(context: &mut ApplyContext) {
-    let is_burning = context.state.emergencies().iter().any(|emergency| emergency.is_fire);
+    let is_burning = has_real_fire(context.state);
     let mut outlasting = Vec::new();
-    for running in context.state.emergencies.running.iter_mut().filter(|running| running.plan.does(DoorAction::Lock)) {
+    for running in context.state.emergencies.running.iter_mut().filter(|running| !running.plan.fire) {
         if is_burning {
             running.fire = Some(FireMeanwhile::InForce);
         } else if running.fire == Some(FireMeanwhile::InForce) {

@@ -6,7 +6,7 @@ use crate::doors::modes::summary::{self, DoorSummary};
 use crate::emergencies::evacuation::evacuations;
 use crate::state::State;
 use crate::state::door_mode::ModeOrder;
-use crate::state::emergency::{Emergency, FireMeanwhile, Purpose, RunningPlan};
+use crate::state::emergency::{Emergency, Purpose, RunningPlan};
 use spalla_shared::event::{DEVICE_EVENTS, Event};
 use spalla_shared::id::{AreaName, DeviceId, PersonId, SiteId};
 use spalla_shared::resource::EmergencyPlan;
@@ -151,12 +151,12 @@ fn of_plan(state: &State, running: &RunningPlan) -> Emergency {
         by: Some(running.by.clone()),
         reason: running.reason.clone(),
         instruction: plan.instruction.clone(),
-        has_roll_call: plan.roll_call.is_some(),
+        has_roll_call: plan.roll_call.is_some() || running.is_after_fire(),
         roll_call_areas: running.roll_call_areas(),
         muster_point: plan.roll_call.as_ref().and_then(|roll_call| roll_call.muster_point.clone()),
         all_clear: running.all_clear.clone(),
         inputs_in_alarm: inputs::in_alarm(state, running),
-        is_after_fire: running.fire == Some(FireMeanwhile::Ended),
+        is_after_fire: running.is_after_fire(),
         is_stand_in: running.stand_in.is_some(),
     }
 }

@@ -1,7 +1,7 @@
 //! Emergency plans in the group of their building.
 
 use super::building::{Building, DOOR, file};
-use crate::command::{Command, EmergencyCommand, WorkItemAction};
+use crate::command::{Command, EmergencyCommand, MusterCommand, WorkItemAction};
 use crate::core::log_offset::LogOffset;
 use crate::doors::modes::DoorMode::{self, LockedDown, Normal, Released};
 use crate::emergencies::plans::announcement::is_of_plan;
@@ -289,7 +289,7 @@ fn a_fire_starts_the_plan_of_its_zone_with_the_roll_call_of_its_wing_and_any_oth
 }
 
 #[test]
-fn a_fire_cannot_end_while_a_connected_input_of_it_is_in_alarm() {
+fn a_fire_cannot_end_while_an_input_of_it_is_in_alarm_and_not_lost() {
     for ended_by in ["", ", ended_by: { role: guard, approvals: 2 }"] {
         let mut building = with_plans(&file("config/profiles/shelly-fire-input.yaml"));
         building.declare(&format!("{{ kind: emergency-plan, name: fire, fire: true, doors: [ {{ mode: release }} ]{ended_by} }}"));
@@ -314,9 +314,13 @@ fn a_fire_cannot_end_while_a_connected_input_of_it_is_in_alarm() {
         building.apply(level("hq/east", true));
         assert_held(&mut building);
         building.disconnect("hq/east");
+        assert_held(&mut building);
+        building.apply(Command::ReportOutages { lost: vec!["hq/east".into()], restored: Vec::new() });
         if ended_by.is_empty() {
             end(&mut building, "fire");
         } else {
+            let asked = &building.group.state.work_items[building.group.state.emergencies()[0].all_clear.as_ref().unwrap()];
+            assert!(asked.title().contains("“hq/east” was still in alarm"), "{}", asked.title());
             building.vote("all-clear");
         }
         assert_eq!((building.door(DOOR).0, in_force(&building)), (Normal, vec![]), "{ended_by}");
@@ -325,27 +329,36 @@ fn a_fire_cannot_end_while_a_connected_input_of_it_is_in_alarm() {
 
 #[test]
 fn a_plan_that_locks_keeps_no_one_in_during_a_fire_and_everybody_out_after_it() {
-    for is_fire_first in [false, true] {
-        let mut building = with_plans(&file("config/plans/lockdown.yaml"));
-        building.declare("{ kind: emergency-plan, name: fire, fire: true, doors: [ { mode: release } ], tell: [ { to: 'user:ben' } ] }");
-        if is_fire_first {
-            building.confirm_fire();
-            building.lock_down();
-            assert_eq!(messages(&building, &["plan"]), [r#"user:ben "fire""#, r#"role:guard "lockdown""#]);
-        } else {
-            building.lock_down();
-            building.confirm_fire();
+    let plans = "{ kind: emergency-plan, name: fire, fire: true, doors: [ { mode: release } ] }\n---
+{ kind: emergency-plan, name: NAME, doors: [ { mode: lock } ], instruction: Stay., tell: [ { to: 'role:guard' } ] }";
+    for name in ["lockdown", "spill"] {
+        for steps in ["lock fire end", "fire lock end", "fire end lock", "drill lock", "label fire lock"] {
+            let mut building = with_plans(&plans.replace("NAME", name));
+            for step in steps.split(' ') {
+                match step {
+                    "lock" => assert!(start(&mut building, name, false)),
+                    "drill" => assert!(start(&mut building, "fire", true)),
+                    "label" => drop(building.apply(Command::Muster(MusterCommand::Label { is_drill: true, by: Actor::user("anna") }))),
+                    "fire" => building.confirm_fire(),
+                    _ => end(&mut building, "fire"),
+                }
+                if steps == "fire lock end" && step == "lock" {
+                    assert_eq!(messages(&building, &["text"]), ["role:guard null"], "{name}");
+                }
+            }
+            let gravest = &building.group.state.emergencies()[0];
+            assert!(gravest.is_after_fire && gravest.has_roll_call, "{name}: {steps}");
+            assert_eq!(messages(&building, &["isAfterFire", "hasEnded"]), ["role:guard true null", "site:hq true null"], "{name}: {steps}");
         }
-        end(&mut building, "fire");
-        assert!(building.group.state.emergencies()[0].is_after_fire);
-        assert_eq!(messages(&building, &["isAfterFire", "hasEnded"]), ["role:guard true null", "site:hq true null"]);
     }
 }
 
 #[test]
 fn a_roll_call_waits_for_all_staff_unless_the_doors_show_who_is_inside() {
     let entrance_only = "{ kind: device, id: hq/exit-reader, profile: qr-reader, opens: hq/door-1 }";
-    for (has_exit_reader, has_anna_entered, expected) in [(false, false, "anna ben"), (false, true, "anna"), (true, false, "")] {
+    for (has_exit_reader, has_anna_entered, expected) in
+        [(false, false, "anna ben"), (false, true, "anna ben"), (true, false, "anna ben"), (true, true, "anna")]
+    {
         for plan in ["fire", "lockdown"] {
             let mut building = with_lockdown_flows("shelly-strike");
             building.declare(&file(&format!("config/plans/{plan}.yaml")));
