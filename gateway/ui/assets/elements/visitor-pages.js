@@ -1,5 +1,7 @@
 // Pages for visitors and their forms.
 
+import "./own-answers.js";
+
 /** @typedef {HTMLInputElement & { form: HTMLFormElement }} Field */
 
 const REFRESH_INTERVAL = 2000;

@@ -36,7 +36,7 @@ muster-isolated = Das Gebäude ist von den anderen getrennt. Die Liste zeigt, wa
 muster-printed = Gedruckt am { $date } um { $time }
 muster-finish = Zählung beenden
 muster-finish-help = Läuft seit { $time }. Die Einträge verschwinden aus dieser Liste, das Protokoll behält sie. Während eines Notfalls bleibt auf der Liste, wer vermisst wird oder Hilfe braucht.
-muster-finish-later = Sie können sie nach der Entwarnung abschließen.
+muster-finish-later = Sie können sie nach der Entwarnung beenden.
 muster-remove-question = % aus der Zählung entfernen? Niemand sucht dann nach dieser Person. Um den Eintrag zu ändern, wählen Sie stattdessen einen anderen.
 muster-finish-open = { $count ->
     [one] Eine Person ist noch nicht als sicher gemeldet.

@@ -2,9 +2,9 @@
 
 use crate::command::Accepted;
 use crate::core::context::ApplyContext;
+use crate::state::DeviceState;
 use crate::state::State;
 use crate::state::changes::Topic;
-use crate::state::device::DeviceState;
 use crate::state::emergency::RunningPlan;
 use spalla_shared::event::{DEVICE_EVENTS, Event};
 use spalla_shared::id::DeviceId;
