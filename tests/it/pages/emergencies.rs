@@ -101,8 +101,8 @@ async fn somebody_who_leaves_after_the_alarm_stays_on_the_roll_call_and_a_mark_l
     assert_eq!(node.api.post_with_retry("/muster/hq/marks", &marks).await.status, 200);
     let items = node.api.get("/work-items?group=mesh").await;
     let all_clear = items.data().as_array().unwrap().iter().find(|item| item["kind"] == "approval").expect("the question");
-    let page = gus.page(&format!("/my-work/{}", all_clear["id"].as_str().unwrap())).await;
-    assert!(page.contains("Ida Unlisted") && page.contains("1 missing"), "{page}");
+    let page = wait_for(&gus, &format!("/my-work/{}", all_clear["id"].as_str().unwrap()), "1 missing").await;
+    assert!(page.contains("Ida Unlisted"), "{page}");
 }
 
 #[tokio::test]
