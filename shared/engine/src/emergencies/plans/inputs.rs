@@ -10,9 +10,9 @@ use spalla_shared::event::{DEVICE_EVENTS, Event};
 use spalla_shared::id::DeviceId;
 use spalla_shared::resource::EmergencyPlan;
 
-/// The device of the event, if its gateway has raised the fire from a level.
+/// The device of the event, if its gateway has raised the fire from a level. Only the group of its building learns of the reset.
 pub(super) fn input_of(state: &State, event: &Event) -> Option<DeviceId> {
-    let device = event.source_device()?;
+    let device = event.source_device().filter(|device| state.group.site() == Some(device.site()))?;
     let profile = state.profile(&state.device(&device)?.profile)?;
     let is_fire = event.kind.strip_prefix(DEVICE_EVENTS) == Some(EmergencyPlan::FIRE_EVENT);
     (is_fire && profile.is_level(EmergencyPlan::FIRE_EVENT)).then_some(device)

@@ -14,7 +14,7 @@ use spalla_shared::resource;
 const EQUIPMENT: &str = "
 { kind: device, id: hq/door-1, profile: turnstile }
 ---
-{ kind: device, id: hq/panel, profile: fire-panel }
+{ kind: device, id: hq/panel, profile: shelly-fire-input, parameters: { contact: normally-open, prefix: shelly } }
 ---
 { kind: device, id: annex/panel, profile: fire-panel }
 ---
@@ -31,11 +31,14 @@ impl Company {
     fn new() -> Self {
         let plans = format!("{}\n---\n{NEIGHBOUR}", file("config/plans/fire.yaml").replace("name: fire", "name: hq/fire"));
         let mut mesh = Harness::new(&[]);
-        let texts = [file("config/profiles/turnstile.yaml"), file("config/profiles/fire-panel.yaml"), EQUIPMENT.into(), plans.clone()];
+        let profiles = ["turnstile", "fire-panel", "shelly-fire-input"].map(|name| file(&format!("config/profiles/{name}.yaml")));
+        let texts = [profiles.join("\n---\n"), EQUIPMENT.into(), plans.clone()];
         let resources = resource::read(&texts.join("\n---\n")).unwrap();
         mesh.apply(crate::declare::validation::deploy(&mesh.state, resources, Actor::system()).unwrap()).reply.unwrap();
         mesh.apply(Command::NodeUp { node: NODE, site: "hq".into(), boot: 1, version: "1".into(), api: None }).reply.unwrap();
-        mesh.apply(Command::DeviceConnection { device: DOOR.into(), node: NODE, session: 1, online: true }).reply.unwrap();
+        for device in [DOOR, "hq/panel"] {
+            mesh.apply(Command::DeviceConnection { device: device.into(), node: NODE, session: 1, online: true }).reply.unwrap();
+        }
         let mut hq = Building::with_flows("turnstile", &[]);
         hq.declare(&plans);
         Self { mesh, hq }
