@@ -141,22 +141,17 @@ async fn site_flow_and_mesh_flow_release_the_same_doors_and_end_the_release() {
 
 #[tokio::test]
 async fn a_plan_releases_the_doors_of_an_isolated_site_and_those_of_a_site_without_a_quorum() {
-    let mut mesh = linked_mesh(&["hq", "plant", "depot"]).await;
-    let plan = std::fs::read_to_string(config_folder().join("plans/fire.yaml")).expect("a file");
-    apply(&mesh.nodes[0], &format!("{CHIEFS_OF_PLAN}\n---\n{}", plan.replace("role: guard", "role: fire-chief"))).await;
-    let (_, gate) = add_entrance(&mesh.nodes[0]).await;
-    let panel = declare_device(&mesh.nodes[0], json!({ "id": "hq/fire-panel", "profile": "fire-panel" })).await;
-    wait_mirrored(&mesh, "hq", &[0]).await;
-    let chiefs = log_in_chiefs(&mesh.nodes[0]).await;
-
+    // Each has its own mesh: after a cut of only seconds, the first alarm could still reach the mesh group, and count as a new one.
     for (gateway, group) in [(0, "site:hq"), (1, "mesh")] {
+        let mut mesh = linked_mesh(&["hq", "plant", "depot"]).await;
+        let plan = std::fs::read_to_string(config_folder().join("plans/fire.yaml")).expect("a file");
+        apply(&mesh.nodes[0], &format!("{CHIEFS_OF_PLAN}\n---\n{}", plan.replace("role: guard", "role: fire-chief"))).await;
+        let (_, gate) = add_entrance(&mesh.nodes[0]).await;
+        let panel = declare_device(&mesh.nodes[0], json!({ "id": "hq/fire-panel", "profile": "fire-panel" })).await;
+        wait_mirrored(&mesh, "hq", &[0]).await;
+        let chiefs = log_in_chiefs(&mesh.nodes[0]).await;
+
         if gateway == 1 {
-            mesh.heal();
-            until("the mesh knows that the fire is over", async || {
-                let is_current = !mesh.nodes[0].api.try_get("/status").await?.is_stale();
-                (is_current && mesh.nodes[1].api.try_get("/emergencies").await?.data() == &json!([])).then_some(())
-            })
-            .await;
             mesh.nodes[0].stop().await;
             until("the other gateways can commit", async || {
                 (mesh.nodes[1].api.apply("{ kind: person, id: anna }").await.status == 200).then_some(())
