@@ -1,11 +1,10 @@
 // A guard watches the docks on a phone: bookings, a holder who stays too long, and the next free period.
 
 import assert from "node:assert/strict";
-import { mkdirSync } from "node:fs";
 import { after, before, test } from "node:test";
 import { Demo, until } from "./demo.mjs";
+import { screenshot } from "./screenshot.mjs";
 
-const FOLDER = new URL("../../target/screenshots/", import.meta.url).pathname;
 const HOUR = 3_600_000;
 const RESOURCES = `
 { kind: pool, name: ramps, title: Ramps, site: hq, units: [ { name: R1 }, { name: R2 }, { name: Yard, capacity: 2 } ] }
@@ -19,7 +18,6 @@ do:
 
 let demo;
 before(async () => {
-  mkdirSync(FOLDER, { recursive: true });
   demo = await Demo.start();
   await demo.declare(RESOURCES);
 });
@@ -50,14 +48,14 @@ test("the page of a pool follows its bookings without a reload, and fits a phone
   await page.locator("li", { hasText: "MU-L 305" }).getByText("Over its time").waitFor({ timeout: 90_000 });
   await page.getByText("A booking has begun, but its place is not free").waitFor();
   assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), "the page is wider than the phone");
-  await page.screenshot({ path: `${FOLDER}bookings-phone.png`, fullPage: true });
+  await screenshot(page, "bookings-phone");
 
   await page.fill("#from", "2020-01-06T08:00");
   await page.fill("#until", "2020-01-06T09:00");
   await page.click("#check button");
   await page.getByText(/That period is over\. The next free period is/).waitFor();
   await page.setViewportSize({ width: 1280, height: 860 });
-  await page.screenshot({ path: `${FOLDER}bookings-desktop.png`, fullPage: true });
+  await screenshot(page, "bookings-desktop");
   assert.deepEqual(page.problems, []);
 });
 
@@ -67,7 +65,7 @@ test("the form of a pool sets its opening hours and the capacity of a unit", asy
   await page.open("/settings/parking/edit?name=ramps");
   await page.selectOption("#schedule", "goods-in");
   await page.fill('[name="capacity.1"]', "3");
-  await page.screenshot({ path: `${FOLDER}bookings-form.png`, fullPage: true });
+  await screenshot(page, "bookings-form");
   await page.click("main button.primary");
   await page.waitForURL(/done=/);
   const { data } = await demo.api("/resources/pool/ramps");

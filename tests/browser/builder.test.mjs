@@ -12,6 +12,7 @@ import { Company, PHONE } from "./company/company.mjs";
 import { addConnection, zammad } from "./company/erp.mjs";
 import { addEntry, check, enter, openSetting, openWork, send } from "./company/processes.mjs";
 import { until } from "./demo.mjs";
+import { screenshot } from "./screenshot.mjs";
 
 const ROOT = new URL("../../", import.meta.url).pathname;
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
@@ -43,7 +44,7 @@ async function start(flow) {
 }
 
 async function assertAccessible(page, name) {
-  await page.screenshot({ path: `${ROOT}target/screenshots/builder-${name}.png` });
+  await screenshot(page, `builder-${name}`, { fullPage: false });
   // The policy of the pages forbids scripts of others, so axe runs outside of it.
   if (await page.evaluate("!window.axe")) await page.evaluate(`(() => { ${AXE}; })()`);
   const { violations } = await page.evaluate(`axe.run(document, { runOnly: ["wcag2a", "wcag2aa", "wcag21aa", "wcag22aa"], resultTypes: ["violations"] })`);

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { PNG } from "pngjs";
 import { until } from "./demo.mjs";
+import { screenshot } from "./screenshot.mjs";
 import { Gateway } from "./single-gateway.mjs";
 
 const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
@@ -72,7 +73,7 @@ test("a form by link takes a photo and a drawn signature, and loses neither when
   await page.mouse.down();
   for (const step of [1, 2, 3, 4]) await page.mouse.move(x + 20 + 40 * step, y + (step % 2 ? 20 : 70));
   await page.mouse.up();
-  await page.screenshot({ path: new URL("../../target/screenshots/fields-phone.png", import.meta.url).pathname, fullPage: true });
+  await screenshot(page, "fields-phone");
   assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), PHONE.viewport.width);
   // At once: the form waits for the upload.
   await page.getByRole("button", { name: "Done" }).click();
