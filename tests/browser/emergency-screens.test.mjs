@@ -9,6 +9,7 @@ import { Company, PHONE, TABLET } from "./company/company.mjs";
 import { connectControlPlane } from "./company/control-plane.mjs";
 import { hold, until } from "./demo.mjs";
 import { withPalette } from "./palette-png.mjs";
+import { screenshot } from "./screenshot.mjs";
 
 const LAPTOP = { viewport: { width: 1366, height: 768 } };
 const SCREENSHOTS = new URL("../../target/screenshots/", import.meta.url);
@@ -93,7 +94,7 @@ function countInSight(page, selector) {
   }).length);
 }
 
-const shoot = (page, name) => page.screenshot({ path: new URL(`emergency-${name}.png`, SCREENSHOTS).pathname, animations: "disabled" });
+const shoot = (page, name) => screenshot(page, `emergency-${name}`, { fullPage: false });
 const writePicture = async (page, name) => writeFileSync(new URL(name, PICTURES), withPalette(await page.screenshot({ animations: "disabled" })));
 const speak = (page, language) => page.context().addCookies([{ name: "spalla_language", value: language, url: page.url() }]);
 
@@ -214,6 +215,9 @@ test("the warden filters by area, and whoever enters after the alarm is listed",
 });
 
 test("a call for help reaches the guard and the warden with name and door, until the person is safe", async () => {
+  // A live update takes the buttons away while the page checks its connection.
+  const removeButtons = () => nina.evaluate(() => document.querySelector(".own-answers").remove());
+  await nina.route("**/healthz", async (route) => (await removeButtons(), route.continue()), { times: 1 });
   await nina.press("I need help");
   await nina.getByText("The roll call shows that you need help.").waitFor();
   for (const person of ["gus", "wanda"]) await company.mailbox.read(`${person}@acme.example`, /Nina Park needs help\. Last door: West gate/);

@@ -36,7 +36,7 @@ pub struct EmergencyDraft<'a> {
     pub is_drill: bool,
     /// It follows the message of a drill.
     pub was_drill: bool,
-    /// The plan locks doors, and a fire has sent people outside meanwhile.
+    /// A fire has sent people outside, and they must stay there: the plan locks doors, or it is that fire and has ended before another.
     pub is_after_fire: bool,
     pub has_ended: bool,
 }

@@ -12,6 +12,9 @@ pub fn emergency(draft: &EmergencyDraft) -> (String, String) {
     let place = draft.areas.iter().map(String::as_str).chain([draft.building]).collect::<Vec<_>>().join(", ");
     let must_leave = draft.is_fire && draft.is_inside && text.is_none();
     let arguments = [("title", WORDS.library_text(language, draft.title)), ("place", place)];
+    if draft.has_ended && draft.is_after_fire {
+        return (words(language, "message-wait", &arguments), words(language, "guidance-wait", &[]));
+    }
     if draft.has_ended {
         let key = if draft.is_drill { "message-drill-over" } else { "message-over" };
         return (words(language, key, &arguments), words(language, "message-calm", &[]));
@@ -94,6 +97,11 @@ mod tests {
                 EmergencyDraft { title: "Intruder", is_fire: false, is_after_fire: true, text: Some("Stay in your room."), ..fire },
                 "Intruder. Do not go in: Plant",
                 "If you are inside:\nStay in your room.",
+            ),
+            (
+                EmergencyDraft { has_ended: true, is_after_fire: true, ..fire },
+                "Wait outside: Plant",
+                "Do not go back before the all-clear.",
             ),
             (
                 EmergencyDraft { has_ended: true, text: Some("Run."), ..fire },

@@ -121,8 +121,7 @@ impl Building {
     fn of(mesh: &State, site: &SiteId, known: &Known, scope: Scope, now: Timestamp) -> Self {
         let mut people: BTreeSet<PersonId> = known.people_at(site).cloned().collect();
         if let Scope::Arrived { alarm_at, .. } = scope {
-            let exits = known.seen.iter().filter(|(_, seen)| !seen.inside && seen.site == *site && alarm_at <= seen.at);
-            people.extend(exits.map(|(person, _)| person.clone()));
+            people.extend(known.exits_since(site, alarm_at).cloned());
         }
         let has_staff = people.iter().any(|person| mesh.has_person(person));
         let is_everybody = matches!(scope, Scope::Everybody) || !has_staff || !mesh.records_presence(site);

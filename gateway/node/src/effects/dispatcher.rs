@@ -329,7 +329,7 @@ async fn execute_request(context: &ExecutorContext, effect: &Effect, request: &R
             if let Some(about) = spalla_engine::core::work_messages::Message::of(effect) {
                 return Box::pin(super::work_messages::send(context, effect, to, about, until)).await;
             }
-            if spalla_engine::emergencies::plans::announcement::is_of_plan(effect) {
+            if spalla_engine::emergencies::plans::messages::is_of_plan(effect) {
                 return Box::pin(super::emergency_message::send(context, effect, to, data, via.as_deref(), until)).await;
             }
             if let Some(subject) = spalla_engine::registers::refusal_message::subject_of(effect) {

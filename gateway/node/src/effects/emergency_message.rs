@@ -8,7 +8,7 @@ use super::notification::{self, Notification};
 use super::roll_call_links::RollCallLinks;
 use super::work_notice::language_at;
 use spalla_api::letters::{EmergencyDraft, Letters};
-use spalla_engine::emergencies::plans::announcement::TEMPLATE;
+use spalla_engine::emergencies::plans::messages::TEMPLATE;
 use spalla_engine::{Effect, Outcome, State};
 use spalla_shared::id::SiteId;
 use spalla_shared::time::Timestamp;
@@ -16,6 +16,7 @@ use spalla_shared::value::Value;
 use spalla_systems::mail::Letter;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::time::Instant;
 
 /// With more staff than this, they share one mail whose link needs a login. A mail server takes minutes for a thousand single mails.
@@ -31,6 +32,9 @@ pub async fn send(
     until: Instant,
 ) -> Option<Outcome> {
     let site = SiteId::new(data.get("site").and_then(Value::as_str).unwrap_or_default());
+    if is_set(data, "hasEnded") && !is_set(data, "isAfterFire") {
+        wait_for_mesh(context, &site).await;
+    }
     let areas: Vec<&str> = data.get("areas").and_then(Value::as_array).unwrap_or_default().iter().filter_map(Value::as_str).collect();
     let is_for_inside = to.strip_prefix("site:") == Some(site.as_str());
     let at = context.group.now();
@@ -76,6 +80,13 @@ pub async fn send(
         evacuation_message::record(context, &audience, &result.not_reached, at, is_set(data, "isDrill")).await;
     }
     Some(result.outcome(notification.template))
+}
+
+/// The group of a building does not know what the mesh group runs there. The deadline of the effect ends the wait, and the all-clear.
+async fn wait_for_mesh(context: &ExecutorContext, site: &SiteId) {
+    while context.mesh().state().read().runs_emergency_for(site) {
+        tokio::time::sleep(Duration::from_secs(1)).await;
+    }
 }
 
 fn is_set(data: &Value, key: &str) -> bool {

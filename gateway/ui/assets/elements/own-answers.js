@@ -1,20 +1,20 @@
 // Sends “I am safe” and “I need help” only if the gateway answers. The browser's error page would replace the instructions.
-
-let isReachable = false;
+// A live update may replace or remove the form meanwhile, so nothing here needs it to be in the page.
 
 document.addEventListener("submit", async (event) => {
   const { target: form, submitter } = event;
-  if (isReachable || !(form instanceof HTMLFormElement) || !form.matches(".own-answers")) return;
+  if (!(form instanceof HTMLFormElement) || !form.matches(".own-answers") || !(submitter instanceof HTMLButtonElement)) return;
   event.preventDefault();
+  const answer = Object.assign(document.createElement("form"), { method: "post", action: form.action, hidden: true });
+  answer.append(Object.assign(document.createElement("input"), { name: submitter.name, value: submitter.value }));
+  const notice = form.querySelector("[data-unsent]");
   try {
     await fetch("/healthz", { cache: "no-store" });
   } catch {
-    form.querySelector("[data-unsent]")?.removeAttribute("hidden");
+    if (notice && !notice.isConnected) document.querySelector("main")?.prepend(notice);
+    notice?.removeAttribute("hidden");
     return;
   }
-  // A live update may have replaced the form meanwhile.
-  const button = document.getElementById(submitter?.id ?? "");
-  isReachable = true;
-  button?.click();
-  isReachable = false;
+  document.body.append(answer);
+  answer.submit();
 });

@@ -110,6 +110,11 @@ impl Known {
         visit.state.is_present() && (visit.journey.is_some() || moved_at.is_none_or(|at| Some(at) < visit.arrived_at))
     }
 
+    /// People whose last passage was out of the building, at `since` or later.
+    pub fn exits_since(&self, site: &SiteId, since: Timestamp) -> impl Iterator<Item = &PersonId> {
+        self.seen.iter().filter(move |(_, seen)| !seen.inside && seen.site == *site && since <= seen.at).map(|(person, _)| person)
+    }
+
     /// People whose last passage was inwards, and visitors who have arrived. Each person once.
     pub fn people_at(&self, site: &SiteId) -> impl Iterator<Item = &PersonId> {
         let inside = self.seen.keys().filter(|person| self.inside(person, site).is_some());

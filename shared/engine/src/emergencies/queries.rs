@@ -127,6 +127,11 @@ impl State {
         self.roll_call.last_finished_at
     }
 
+    /// Finishing a roll call ends its links only once their emergency is over: until then, somebody may still need help.
+    pub fn is_roll_call_link_current(&self, sent_at: Timestamp) -> bool {
+        self.roll_call.last_finished_at < Some(sent_at) || self.emergencies().iter().any(|emergency| emergency.since <= sent_at)
+    }
+
     pub fn has_fire_release(&self, site: &SiteId) -> bool {
         self.door_modes.orders.iter().any(|order| order.site == *site && order.is_fire_release())
     }

@@ -31,8 +31,7 @@ pub(super) fn left_since_alarm(
 ) -> BTreeSet<PersonId> {
     let Some(alarm_at) = alarm_at(mesh, site, released_since, offset) else { return BTreeSet::new() };
     let mut people = inside_at_alarm(mesh, site);
-    let exits = known.seen.iter().filter(|(_, seen)| !seen.inside && seen.site == *site && alarm_at <= seen.at);
-    people.extend(exits.map(|(person, _)| person.clone()));
+    people.extend(known.exits_since(site, alarm_at).cloned());
     for person in known.people_at(site) {
         people.remove(person);
     }

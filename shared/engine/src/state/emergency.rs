@@ -1,5 +1,6 @@
 //! The emergency plans that are in force.
 
+use super::effect::Request;
 use serde::{Deserialize, Serialize};
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::{Actor, AreaName, DeviceId, EffectId, PersonId, SiteId, WorkItemId};
@@ -26,8 +27,20 @@ pub struct EmergencyState {
     pub failed_outputs: BTreeSet<DeviceId>,
     /// Also of a drill.
     pub fire_ended_at: Option<Timestamp>,
+    /// One for each recipient and place of the plans that have ended while another emergency goes on.
+    pub owed_all_clears: Vec<OwedAllClear>,
     /// The messages about the last end, which may still be under way. The next emergency stops them.
     pub end_messages: Vec<EffectId>,
+}
+
+/// It names no person.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct OwedAllClear {
+    /// A row of the plan's `tell`.
+    pub to: Arc<str>,
+    pub areas: Vec<AreaName>,
+    pub is_drill: bool,
+    pub request: Request,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -193,9 +206,20 @@ impl RunningPlan {
         self.plan.is_lockdown() && self.purpose != Purpose::Drill
     }
 
-    /// People are outside because of a fire, and its doors keep them there.
+    /// It has nothing to say to the people inside, and they must not learn of it.
+    pub fn is_silent(&self) -> bool {
+        let plan = &self.plan;
+        let tells_inside = plan.tell.iter().any(|message| *message.to == *EmergencyPlan::INSIDE);
+        !(tells_inside || plan.instruction.is_some() || plan.roll_call.is_some() || plan.is_lockdown() || plan.fire)
+    }
+
+    /// People are outside because of a fire, and it tells them that its doors keep them there.
     pub fn is_after_fire(&self) -> bool {
-        self.fire == Some(FireMeanwhile::Ended) && self.plan.does(DoorAction::Lock)
+        self.fire == Some(FireMeanwhile::Ended) && self.plan.does(DoorAction::Lock) && !self.is_silent()
+    }
+
+    pub fn has_roll_call(&self) -> bool {
+        self.plan.roll_call.is_some() || self.is_after_fire()
     }
 
     /// Empty: the whole building.

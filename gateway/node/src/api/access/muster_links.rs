@@ -274,12 +274,12 @@ fn invalid() -> ApiError {
     ApiError::not_found("this link is incomplete or withdrawn, or its roll call is over; report to a fire warden in person")
 }
 
-/// A link ends with its roll call, after the time for which a mark counts, and when its address is replaced: a stranger may have it.
+/// A link ends with its roll call and its emergency, after the time for which a mark counts, and when its address is replaced: a stranger
+/// may have it.
 fn verify(app: &App, token: &str) -> Result<SafeLink, ApiError> {
     let link = SafeLink::verify(token, &app.group.state().read()).ok_or_else(invalid)?;
     let group = app.loaded_group(&GroupId::of_site(&link.site)).map_err(|error| ApiError::new(ErrorCode::NoQuorum, error.message))?;
-    let finished_at = group.state().read().roll_call_finished_at();
-    let is_over = finished_at.is_some_and(|at| link.sent_at <= at) || group.now().since(link.sent_at) > IDLE_MAX_MS;
+    let is_over = !group.state().read().is_roll_call_link_current(link.sent_at) || group.now().since(link.sent_at) > IDLE_MAX_MS;
     let local = Known::of_person(&group.state().read(), &link.site, &link.person);
     let offset = offset_between(&group, &app.group);
     let mesh = app.group.state().read();

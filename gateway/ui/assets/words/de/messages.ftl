@@ -37,6 +37,7 @@ why-unknown-recipient = Der Dienst kennt diesen Empfänger nicht.
 message-fire = Feuer. Verlassen Sie sofort { $place }.
 message-emergency = { $title }: { $place }
 message-stay-out = { $title }. Gehen Sie nicht hinein: { $place }
+message-wait = Warten Sie draußen: { $place }
 message-over = Entwarnung: { $place }
 message-drill-over = Die Übung ist beendet: { $place }
 message-calm = Dort gibt es keinen Notfall mehr.

@@ -37,6 +37,7 @@ why-unknown-recipient = The service does not know this recipient.
 message-fire = Fire. Leave { $place } now.
 message-emergency = { $title }: { $place }
 message-stay-out = { $title }. Do not go in: { $place }
+message-wait = Wait outside: { $place }
 message-over = All clear: { $place }
 message-drill-over = The drill is over: { $place }
 message-calm = No emergency is in force there any more.

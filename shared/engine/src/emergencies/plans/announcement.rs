@@ -1,105 +1,38 @@
-//! What a plan does besides doors, in whichever group runs it: its record, its event, its messages and outputs, and its all-clear.
+//! What a plan does besides doors, in whichever group runs it: its record, its event, its outputs, and the question for its all-clear.
 
-use super::{inputs, outputs};
+use super::{inputs, messages, outputs};
 use crate::core::context::ApplyContext;
 use crate::core::relay::{self, Receivers};
 use crate::core::work_items;
 use crate::emergencies::all_clear;
 use crate::state::changes::Topic;
-use crate::state::effect::{Effect, EffectClass, Owner, Request};
-use crate::state::emergency::{FireMeanwhile, Purpose, RunningPlan, SITE_OF_WORK_ITEM};
+use crate::state::emergency::{Purpose, RunningPlan, SITE_OF_WORK_ITEM};
 use crate::state::work_item::WorkItemKind;
 use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::OutboxClass;
 use spalla_shared::event::OwnEvent;
-use spalla_shared::id::{Actor, EffectId, WorkItemId};
-use spalla_shared::resource::EmergencyPlan;
-use spalla_shared::resource::emergency_plan::{AllClear, Message};
+use spalla_shared::id::{Actor, WorkItemId};
+use spalla_shared::resource::emergency_plan::AllClear;
 use spalla_shared::value::Value;
 use std::sync::Arc;
-
-pub const TEMPLATE: &str = "emergency";
-/// A mail server confirms each of 20,000 recipients by itself.
-const MESSAGE_DEADLINE_MS: u64 = 600_000;
-
-/// Whether the effect is the message of a plan. A flow cannot cause one by naming its template.
-pub fn is_of_plan(effect: &Effect) -> bool {
-    matches!((&effect.owner, &effect.request), (Owner::Detached, Request::Notify { template, .. }) if **template == *TEMPLATE)
-}
 
 /// `was_drill`: people have heard of a drill, and may take this for a part of it.
 pub(super) fn announce_start(context: &mut ApplyContext, id: &str, was_drill: bool) {
     let Some(running) = context.state.emergencies.get(id).cloned() else { return };
-    for message in std::mem::take(&mut context.state.emergencies.end_messages) {
-        context.close_effect(message);
-    }
     record(context, &running, AuditAction::EmergencyStarted, &running.by, running.reason.as_ref());
     raise(context, &running, OwnEvent::EmergencyStarted);
     outputs::switch_on(context, &running);
-    send_messages(context, id, was_drill);
+    messages::send(context, id, was_drill);
     ask_for_all_clear(context, id);
 }
 
-/// `running` is no longer in the state. People hear only of the end of the last emergency, because they take it to mean that all is well.
+/// `running` is no longer in the state.
 pub(super) fn announce_end(context: &mut ApplyContext, running: &RunningPlan, by: &Actor, reason: Option<&Arc<str>>) {
     record(context, running, AuditAction::EmergencyEnded, by, reason);
     raise(context, running, OwnEvent::EmergencyEnded);
     outputs::switch_off(context, running);
     withdraw(context, running.all_clear.as_ref());
-    for message in &running.messages {
-        context.close_effect(*message);
-    }
-    if context.state.group.site().is_some() && context.state.emergencies().is_empty() {
-        context.state.emergencies.end_messages = open_messages(context, running, &[("hasEnded", Value::Bool(true))]);
-    }
-}
-
-pub(super) fn send_messages(context: &mut ApplyContext, id: &str, was_drill: bool) {
-    let Some(running) = context.state.emergencies.get(id).cloned() else { return };
-    for earlier in &running.messages {
-        context.close_effect(*earlier);
-    }
-    let roll_call = running.plan.roll_call.as_ref();
-    let news = [
-        ("musterPoint", text_or_null(roll_call.and_then(|roll_call| roll_call.muster_point.as_ref()))),
-        ("wasDrill", Value::Bool(was_drill && running.purpose == Purpose::Real)),
-        ("hasRollCall", Value::Bool(roll_call.is_some() || running.is_after_fire())),
-        ("isAfterFire", Value::Bool(running.is_after_fire())),
-    ];
-    let messages = open_messages(context, &running, &news);
-    if let Some(running) = context.state.emergencies.get_mut(id) {
-        running.messages = messages;
-    }
-    context.changed(Topic::Muster);
-}
-
-fn open_messages(context: &mut ApplyContext, running: &RunningPlan, news: &[(&'static str, Value)]) -> Vec<EffectId> {
-    let mut tell = running.plan.tell.clone();
-    let mut instruction = running.plan.instruction.as_ref();
-    let is_for_inside = |message: &Message| *message.to == *EmergencyPlan::INSIDE;
-    match running.fire {
-        // Its instruction could keep people in a burning building.
-        Some(FireMeanwhile::InForce) => {
-            tell.retain(|message| !is_for_inside(message));
-            instruction = None;
-        }
-        // Those who have left wait for the all-clear.
-        Some(FireMeanwhile::Ended) if !tell.iter().any(is_for_inside) => {
-            tell.push(Message { to: EmergencyPlan::INSIDE.into(), text: None, via: None });
-        }
-        _ => {}
-    }
-    let mut messages = Vec::new();
-    for message in &tell {
-        let mut fields = describe(running);
-        fields.extend_from_slice(news);
-        fields.push(("text", text_or_null(message.text.as_ref().or(instruction))));
-        fields.push(("since", Value::Int(running.since.millis())));
-        let to = if is_for_inside(message) { format!("site:{}", running.site).into() } else { message.to.clone() };
-        let request = Request::Notify { to, template: TEMPLATE.into(), data: Value::object(fields), via: message.via.clone() };
-        messages.push(context.open_effect(Owner::Detached, EffectClass::Neutral, context.now.plus(MESSAGE_DEADLINE_MS), request));
-    }
-    messages
+    messages::end(context, running);
 }
 
 /// Replaces a question that has votes, so that these no longer count. There is none while an input is in alarm.
@@ -183,7 +116,7 @@ fn raise(context: &mut ApplyContext, running: &RunningPlan, kind: OwnEvent) {
     relay::raise(context, event, Receivers::All(OutboxClass::State));
 }
 
-fn describe(running: &RunningPlan) -> Vec<(&'static str, Value)> {
+pub(super) fn describe(running: &RunningPlan) -> Vec<(&'static str, Value)> {
     vec![
         ("site", Value::from(running.site.as_str())),
         ("plan", Value::from(running.plan.short_name())),
@@ -194,6 +127,6 @@ fn describe(running: &RunningPlan) -> Vec<(&'static str, Value)> {
     ]
 }
 
-fn text_or_null(text: Option<&Arc<str>>) -> Value {
+pub(super) fn text_or_null(text: Option<&Arc<str>>) -> Value {
     text.cloned().map_or(Value::Null, Value::String)
 }

@@ -1,6 +1,6 @@
 //! The start and the end of a plan in the group of its building.
 
-use super::{announcement, doors};
+use super::{announcement, doors, messages};
 use crate::core::context::ApplyContext;
 use crate::doors::modes::DoorMode;
 use crate::emergencies::orders::{self, Target};
@@ -104,6 +104,7 @@ fn begin(context: &mut ApplyContext, mut running: RunningPlan, was_drill: bool) 
         running.fire = fire_at_start(context);
     }
     context.state.emergencies.running.push(running);
+    messages::stop_end_messages(context);
     if !is_drill {
         end_drills(context);
     }
@@ -158,6 +159,7 @@ pub(super) fn end(context: &mut ApplyContext, id: &str, by: &Actor, reason: Opti
 /// To be called at the end of each entry: buttons and flows give orders to doors without knowing of plans. Returns whether it has raised
 /// an event.
 pub(crate) fn follow_orders(context: &mut ApplyContext) -> bool {
+    messages::send_all_clears(context);
     let state = &*context.state;
     let is_idle = state.emergencies.running.is_empty() && (state.door_modes.orders.is_empty() || state.emergency_plans.is_empty());
     if is_idle {
@@ -180,6 +182,9 @@ pub(crate) fn follow_orders(context: &mut ApplyContext) -> bool {
 
 /// Every other plan gives way to a fire. If it outlasts the fire, people must learn of it before they go back in.
 fn follow_fires(context: &mut ApplyContext) {
+    if context.state.emergencies.running.iter().all(|running| running.plan.fire) {
+        return;
+    }
     let is_burning = has_real_fire(context.state);
     let mut outlasting = Vec::new();
     for running in context.state.emergencies.running.iter_mut().filter(|running| !running.plan.fire) {
@@ -191,7 +196,7 @@ fn follow_fires(context: &mut ApplyContext) {
         }
     }
     for id in outlasting {
-        announcement::send_messages(context, &id, false);
+        messages::send(context, &id, false);
     }
 }
 
@@ -231,7 +236,7 @@ fn correct_announced_drills(context: &mut ApplyContext) {
         }
     }
     for id in corrected {
-        announcement::send_messages(context, &id, true);
+        messages::send(context, &id, true);
     }
 }
 

@@ -2,15 +2,16 @@
 //!
 //! ```text
 //! button, event of a device, lockdown -> `lifecycle`: orders to the doors, roll call
-//!                                                     `announcement`: messages, outputs, the question for the all-clear
+//!                                                     `announcement`: `messages`, outputs, the question for the all-clear
 //! event of a device, in the mesh group -> `stand_in`: waits for the building, and releases its doors if it does not answer
 //! ```
 //! Only people end a plan, and only when its `inputs` are reset.
 
-pub mod announcement;
+mod announcement;
 pub(crate) mod doors;
 mod inputs;
 mod lifecycle;
+pub mod messages;
 pub(crate) mod outputs;
 pub mod queries;
 pub(crate) mod stand_in;

@@ -74,6 +74,11 @@ impl State {
         emergency.is_fire && emergency.plan.is_none() && evacuations(self).contains_key(&emergency.site)
     }
 
+    /// Whether this group, the mesh group, runs an emergency in the building, of which the group of that building may know nothing.
+    pub fn runs_emergency_for(&self, site: &SiteId) -> bool {
+        self.emergencies.running.iter().any(|running| running.site == *site) || evacuations(self).contains_key(site)
+    }
+
     /// The plan that this group runs under its short name. Of the lockdowns of several areas, the oldest.
     pub fn running_plan(&self, site: &SiteId, name: &str) -> Option<&RunningPlan> {
         self.emergencies.find(site, name)
@@ -151,7 +156,7 @@ fn of_plan(state: &State, running: &RunningPlan) -> Emergency {
         by: Some(running.by.clone()),
         reason: running.reason.clone(),
         instruction: plan.instruction.clone(),
-        has_roll_call: plan.roll_call.is_some() || running.is_after_fire(),
+        has_roll_call: running.has_roll_call(),
         roll_call_areas: running.roll_call_areas(),
         muster_point: plan.roll_call.as_ref().and_then(|roll_call| roll_call.muster_point.clone()),
         all_clear: running.all_clear.clone(),

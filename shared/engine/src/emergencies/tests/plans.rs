@@ -4,7 +4,7 @@ use super::building::{Building, DOOR, file};
 use crate::command::{Command, EmergencyCommand, MusterCommand, WorkItemAction};
 use crate::core::log_offset::LogOffset;
 use crate::doors::modes::DoorMode::{self, LockedDown, Normal, Released};
-use crate::emergencies::plans::announcement::is_of_plan;
+use crate::emergencies::plans::messages::is_of_plan;
 use crate::record::RecordBody;
 use crate::state::effect::Request;
 use crate::state::presence::LastSeen;
@@ -350,6 +350,50 @@ fn a_plan_that_locks_keeps_no_one_in_during_a_fire_and_everybody_out_after_it() 
             assert!(gravest.is_after_fire && gravest.has_roll_call, "{name}: {steps}");
             assert_eq!(messages(&building, &["isAfterFire", "hasEnded"]), ["role:guard true null", "site:hq true null"], "{name}: {steps}");
         }
+    }
+}
+
+#[test]
+fn a_silent_plan_stays_silent_around_a_fire_whose_people_wait_for_its_all_clear() {
+    let plans = "{ kind: emergency-plan, name: fire, fire: true, doors: [ { mode: release } ], tell: [ { to: inside } ] }\n---
+{ kind: emergency-plan, name: raid, doors: [ { mode: lock } ], tell: [ { to: 'role:guard' } ] }";
+    let told_inside = |building: &Building| {
+        let all = messages(building, &["plan", "hasEnded", "isAfterFire"]);
+        all.iter().filter_map(|message| message.strip_prefix("site:hq ")).collect::<Vec<_>>().join(", ")
+    };
+    for (steps, must_wait) in [("raid fire end", true), ("fire raid end", true), ("drill raid", true), ("fire end raid", false)] {
+        let mut building = with_plans(plans);
+        for step in steps.split(' ') {
+            match step {
+                "raid" => assert!(start(&mut building, "raid", false)),
+                "drill" => assert!(start(&mut building, "fire", true)),
+                "fire" => building.confirm_fire(),
+                _ => end(&mut building, "fire"),
+            }
+            assert!(!told_inside(&building).contains("raid"), "{steps}");
+        }
+        let shown = &building.group.state.emergencies()[0];
+        assert!(!shown.is_after_fire && !shown.has_roll_call, "{steps}: the pages of visitors would name it");
+        assert_eq!(told_inside(&building), if must_wait { r#""fire" true true"# } else { "" }, "{steps}");
+        end(&mut building, "raid");
+        assert_eq!(told_inside(&building), if must_wait { r#""fire" true null"# } else { "" }, "{steps}");
+    }
+}
+
+#[test]
+fn a_link_of_a_finished_roll_call_lasts_as_long_as_its_emergency() {
+    for plan in ["fire", "lockdown"] {
+        let mut building = with_plans(&file(&format!("config/plans/{plan}.yaml")));
+        let earlier = building.group.at;
+        building.wait_s(1);
+        assert!(start(&mut building, plan, false));
+        let sent_at = building.group.at;
+        building.group.state.roll_call.last_finished_at = Some(sent_at.plus(1));
+        assert!(building.group.state.is_roll_call_link_current(sent_at), "{plan}");
+        assert!(!building.group.state.is_roll_call_link_current(earlier), "{plan}");
+        building.group.state.emergencies.running.clear();
+        building.group.state.door_modes.orders.clear();
+        assert!(!building.group.state.is_roll_call_link_current(sent_at), "{plan}");
     }
 }
 

@@ -3,7 +3,7 @@
 use super::building::{Building, DOOR, NODE, file};
 use crate::command::{Command, WorkItemAction};
 use crate::doors::modes::DoorMode::{Normal, Released};
-use crate::emergencies::plans::announcement::is_of_plan;
+use crate::emergencies::plans::messages::is_of_plan;
 use crate::mesh::sharing::table::{LANES, Side, Subject, Way};
 use crate::mesh::sharing::{Groups, Progress};
 use crate::state::effect::{Effect, Request};
