@@ -1,7 +1,7 @@
 # A door strike on an output of an OSDP reader or door module. The output is on while the door is unlocked, and times each opening itself.
 kind: profile
 name: osdp-door
-version: 1
+version: 2
 title: Door strike on an OSDP output
 capabilities:
   - id: lock
@@ -13,6 +13,7 @@ capabilities:
       exit-requested: { title: The exit button was pressed }
     commands:
       unlock: { class: opening, expiry_ms: 3000, bound: { device: { pulse_ms: 3000 } }, ack: done }
+      unlock-long: { class: opening, expiry_ms: 3000, bound: { device: { pulse_ms: 10000 } }, ack: done }
       lock: { class: securing, expiry_ms: 10000, ack: done }
       release: { class: opening, expiry_ms: 5000, bound: { mode: { ended_by: resume } }, ack: done }
       resume: { class: securing, expiry_ms: 10000, ack: done }

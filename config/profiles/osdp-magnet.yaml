@@ -2,7 +2,7 @@
 # cut its power by wire.
 kind: profile
 name: osdp-magnet
-version: 1
+version: 2
 title: Magnetic lock with contact on an OSDP output
 capabilities:
   - id: lock
@@ -14,6 +14,7 @@ capabilities:
       exit-requested: { title: The exit button was pressed }
     commands:
       unlock: { class: opening, expiry_ms: 3000, bound: { device: { pulse_ms: 3000 } }, ack: done }
+      unlock-long: { class: opening, expiry_ms: 3000, bound: { device: { pulse_ms: 10000 } }, ack: done }
       lock: { class: securing, expiry_ms: 10000, ack: done }
       release: { class: opening, expiry_ms: 5000, bound: { mode: { ended_by: resume } }, ack: done }
       resume: { class: securing, expiry_ms: 10000, ack: done }

@@ -23,6 +23,7 @@ capabilities:
         bound: { device: { pulse_ms: 3000 } }
         ack: accepted
         confirm: { property: open, becomes: true, within_ms: 5000 }
+      unlock-long: { class: opening, expiry_ms: 3000, bound: { device: { pulse_ms: 10000 } }, ack: accepted }
       lock: &lock { class: securing, expiry_ms: 10000, ack: done, confirm: { property: lock, becomes: locked, within_ms: 3000 } }
       release: { class: opening, expiry_ms: 5000, bound: { mode: { ended_by: resume } }, ack: done }
       resume: *lock
@@ -74,11 +75,19 @@ convention:
           { id: $command.id, src: ($device.parameters.prefix + "/spalla"), method: "Switch.Set",
             params: { id: 0, on: true, toggle_after: (.seconds // 3 | if . > 10 then 10 else . end) } }
       bounded_by: { payload: toggle_after }
-      acks:
+      acks: &accepted
         - topic: '{prefix}/spalla/rpc'
           id: .id
           status: if .error then "failed" else "accepted" end
           detail: .error.message // .result
+    unlock-long:
+      publish:
+        topic: '{prefix}/rpc'
+        payload: >-
+          { id: $command.id, src: ($device.parameters.prefix + "/spalla"), method: "Switch.Set",
+            params: { id: 0, on: true, toggle_after: 10 } }
+      bounded_by: { payload: toggle_after }
+      acks: *accepted
     lock: &switch_off
       publish:
         topic: '{prefix}/rpc'

@@ -5,7 +5,7 @@
 # In a building whose address moves between gateways, enter MqttKeepAlive 5.
 kind: profile
 name: tasmota-strike
-version: 2
+version: 3
 title: Door strike on a Tasmota relay
 capabilities:
   - id: strike
@@ -17,6 +17,7 @@ capabilities:
       exit-requested: { title: The exit button was pressed }
     commands:
       unlock: { class: opening, expiry_ms: 3000, bound: { device: { pulse_ms: 3000 } }, ack: done }
+      unlock-long: { class: opening, expiry_ms: 3000, bound: { device: { pulse_ms: 10000 } }, ack: done }
       lock: { class: securing, expiry_ms: 10000, ack: done }
       release: { class: opening, expiry_ms: 5000, bound: { mode: { ended_by: resume } }, ack: done }
       resume: { class: securing, expiry_ms: 10000, ack: done }
@@ -53,6 +54,10 @@ convention:
       # Tasmota does not return the id of the command.
       acks: &is_on
         - { topic: 'stat/{topic}/RESULT', status: '(.POWER // .POWER1) | if . == "ON" then "done" else null end' }
+    unlock-long:
+      publish: { topic: 'cmnd/{topic}/Backlog', payload: '"PulseTime1 100; Power1 ON"' }
+      bounded_by: { payload: PulseTime1 }
+      acks: *is_on
     lock:
       publish: { topic: 'cmnd/{topic}/Power1', payload: '"OFF"' }
       acks: &is_off

@@ -2,7 +2,7 @@
 # itself. Settings on the module: control mode "normal", so that no input switches the relay.
 kind: profile
 name: waveshare-strike
-version: 1
+version: 2
 title: Door strike on a Waveshare Modbus relay
 capabilities:
   - id: lock
@@ -14,6 +14,7 @@ capabilities:
       exit-requested: { title: The exit button was pressed }
     commands:
       unlock: { class: opening, expiry_ms: 3000, bound: { device: { pulse_ms: 3000 } }, ack: done }
+      unlock-long: { class: opening, expiry_ms: 3000, bound: { device: { pulse_ms: 10000 } }, ack: done }
       lock: &lock { class: securing, expiry_ms: 10000, ack: done, confirm: { property: lock, becomes: locked, within_ms: 4000 } }
       release: { class: opening, expiry_ms: 5000, bound: { mode: { ended_by: resume } }, ack: done }
       resume: *lock
@@ -29,6 +30,7 @@ driver:
     relay: { title: Number of the relay, default: '0' }
     exit_input: { title: Input with the exit button, default: none }
   reads:
+    unlock-long: { table: coil, register: 512, offset_by: relay, timer_unit_ms: 100 }
     lock: { table: coil, register: 0, offset_by: relay, when_on: unlocked, when_off: locked }
     exit-requested: { table: discrete, register: 0, offset_by: exit_input }
   writes:

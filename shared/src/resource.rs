@@ -55,7 +55,7 @@ pub use badge::{Badge, BadgeKind, BadgeState};
 pub use cards::without_separators;
 pub use client::{Client, selects_device};
 pub use device::{Device, Direction, Egress};
-pub use door_control::{DoorAlarms, UnlockSchedule};
+pub use door_control::{DemandTimes, Demands, DoorAlarms, UnlockSchedule};
 pub use door_cover::CoverFinding;
 pub use egress::egress_warning;
 pub use emergency_plan::EmergencyPlan;

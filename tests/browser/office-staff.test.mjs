@@ -65,7 +65,7 @@ test("staff enter with their cards on working days, and the page of the door say
 test("the front door is unlocked once the first key holder is in, and is locked again when its hours are over", async () => {
   await changeSchedule("Opening hours", ALL_DAYS);
   await page.open(`/doors/${FRONT}`);
-  await page.follow("Change times and alarms");
+  await page.follow("Change PIN, times and alarms");
   await page.selectOption("#first_person_in", { label: "Key holders" });
   await page.fill("#held_after_seconds", "3");
   await page.press("Save");

@@ -218,7 +218,7 @@ async fn a_pin_works_in_a_cut_off_building_after_a_restart_and_is_stored_nowhere
     .await;
     let keypad = "{ kind: device, id: hq/reader, profile: card-reader, opens: hq/gate, requires_pin: true }";
     mesh.nodes[1].api.declare(&format!("{keypad}\n---\n{{ kind: person, id: anna, cards: [ 123-4567, 123-4568 ] }}")).await;
-    mesh.nodes[1].api.expect(|| SetPin { person: "anna".into(), body: NewPin { pin: Some(PIN.into()), alone: false } }).await;
+    mesh.nodes[1].api.expect(|| SetPin { person: "anna".into(), body: NewPin { pin: Some(PIN.into()), ..NewPin::default() } }).await;
     let with_pin = |pin: &str| [json!({ "card": "8065495" }), json!({ "pin": pin })];
     // The key may be encrypted for this gateway a moment later.
     let other_card = [json!({ "card": "8065496", "pin": PIN })];

@@ -116,7 +116,7 @@ impl<'a> Relations<'a> {
         if own.is_some()
             || !matches!(
                 &*record.action,
-                "event.received" | "event.late" | "door.forced" | "door.held" | "door.exit-in-emergency" | "device.lost"
+                "event.received" | "event.late" | "door.forced" | "door.held" | "door.duress" | "door.exit-in-emergency" | "device.lost"
             )
         {
             return Ok(own);

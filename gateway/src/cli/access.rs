@@ -350,6 +350,10 @@ fn show_door(control: &DoorControl) {
             (held, scheduled) => outln!("wanted now       unlocked; hold until {}, schedule until {}", cell(held), cell(scheduled)),
         },
     }
+    for (label, times) in ["card and PIN", "two people"].into_iter().zip(control.demands.each()) {
+        outln!("{label:17}{}", times.map_or("never", |times| times.schedule.as_deref().unwrap_or("always")));
+    }
+    outln!("longer opening   {}", id(&control.longer_opening_for));
     outln!("alarm held       {}", control.held_after_seconds.map_or_else(|| "off".into(), |seconds| format!("after {seconds} s")));
     let forced = match (control.alarm_when_forced, control.reports_exits) {
         (false, _) => "off",

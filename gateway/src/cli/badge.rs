@@ -49,6 +49,9 @@ pub enum BadgeCommand {
         /// Have the gateway draw the PIN, and print it once.
         #[arg(long)]
         random: bool,
+        /// Also ask for a duress code, which opens like the PIN and raises a silent alarm.
+        #[arg(long)]
+        duress: bool,
     },
     /// Report a badge lost. It opens nothing any more, even if a list has it again.
     Lost(Which),
@@ -86,9 +89,10 @@ pub async fn run(client: &Client, command: BadgeCommand, json: bool) -> Result<E
         BadgeCommand::Give { person, number: Number { card, plate }, until } => {
             (client.call(GiveBadge { person, body: NewBadge { card, plate, valid_until: until } }).await?.data, "active")
         }
-        BadgeCommand::Pin { person, alone, random } => {
+        BadgeCommand::Pin { person, alone, random, duress } => {
             let pin = if random { None } else { Some(read_password("PIN: ")?) };
-            (client.call(SetPin { person, body: NewPin { pin, alone } }).await?.data, "active")
+            let duress_code = if duress { Some(read_password("Duress code: ")?) } else { None };
+            (client.call(SetPin { person, body: NewPin { pin, alone, duress_code } }).await?.data, "active")
         }
         BadgeCommand::Lost(which) => set_state(client, which, BadgeState::Lost).await?,
         BadgeCommand::Suspend(which) => set_state(client, which, BadgeState::Suspended).await?,
@@ -113,7 +117,13 @@ async fn list(client: &Client, person: String, json: bool) -> Result<ExitCode> {
     let body = client.call(ListBadges { person }).await?;
     output::warn_if_stale(&body.freshness);
     let row = |badge: &BadgeRow| {
-        let state = if badge.is_in_conflict { "opens nothing: somebody else has it too" } else { badge.state.as_str() };
+        let state = if badge.is_in_conflict {
+            "opens nothing: somebody else has it too"
+        } else if badge.is_replaced {
+            "opens nothing: replaced by a spare card"
+        } else {
+            badge.state.as_str()
+        };
         vec![cell(&badge.kind), cell(&badge.number), state.to_owned(), cell(&badge.valid_until), cell(&badge.id)]
     };
     if json {

@@ -46,6 +46,7 @@ pub fn remove_copies(rows: &mut Vec<Row>) {
         let source = spalla_api::records::names::id_in(record.actor.as_str());
         let kind = match AuditAction::parse(&record.action)? {
             AuditAction::DoorForced => OwnEvent::DoorForced,
+            AuditAction::DoorDuress => OwnEvent::Duress,
             AuditAction::DoorHeld => OwnEvent::DoorHeld,
             AuditAction::DoorExitInEmergency => OwnEvent::ExitInEmergency,
             _ => return None,

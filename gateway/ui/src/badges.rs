@@ -68,10 +68,12 @@ async fn set_state(
 struct PinForm {
     pin: String,
     alone: String,
+    duress_code: String,
 }
 
 async fn set_pin(client: Client, Path(person): Path<String>, Form(form): Form<PinForm>) -> Result<Response, PageError> {
-    let request = SetPin { person: person.clone(), body: NewPin { pin: given(&form.pin), alone: !form.alone.is_empty() } };
+    let body = NewPin { pin: given(&form.pin), alone: !form.alone.is_empty(), duress_code: given(&form.duress_code) };
+    let request = SetPin { person: person.clone(), body };
     let change = in_words(&client, client.call(request).await)?;
     if change.pin.is_none() {
         return Ok(back(&person, &change, "pin"));
@@ -115,7 +117,7 @@ async fn named(client: &Client, person: &str) -> Result<Value, PageError> {
 }
 
 /// Puts the reason of a refusal into the language of the page.
-fn in_words(client: &Client, answer: Result<Data<BadgeChange>, ApiRefusal>) -> Result<BadgeChange, ApiRefusal> {
+pub(crate) fn in_words(client: &Client, answer: Result<Data<BadgeChange>, ApiRefusal>) -> Result<BadgeChange, ApiRefusal> {
     answer.map(|change| change.data).map_err(|refusal| {
         let Ok(BadgeRefusal { fault, holder_name }) = BadgeRefusal::deserialize(&refusal.details) else { return refusal };
         let message = translations::text(&client.language, &format!("badge-fault-{fault}"), &[("name", holder_name.unwrap_or_default())]);

@@ -65,6 +65,7 @@ mod muster_links;
 mod muster_reports;
 mod organisation;
 mod own_channels;
+mod own_pin;
 mod passkeys;
 mod people;
 mod people_import;
@@ -86,6 +87,7 @@ pub mod session;
 mod settings;
 mod setup;
 mod site_editor;
+mod spare_cards;
 mod templates;
 mod times;
 mod tokens;
@@ -182,6 +184,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(reports::routes())
         .merge(organisation::routes())
         .merge(own_channels::routes())
+        .merge(own_pin::routes())
         .merge(passkeys::routes())
         .merge(people::routes())
         .merge(people_import::routes())
@@ -194,6 +197,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(settings::routes())
         .merge(setup::routes())
         .merge(site_editor::routes())
+        .merge(spare_cards::routes())
         .merge(tokens::routes())
         .merge(visit_form::routes())
         .merge(visit_group::routes())

@@ -29,7 +29,9 @@ impl Words {
         let has_subject = !is_opaque(&raw("subject"));
         let field = |name: &str| data.get_attr(name).map(|value| value.to_string()).unwrap_or_default();
         let known = AuditAction::parse(&action);
-        if AuditCategory::Effect.contains(&action) && matches!(field("command").as_str(), "open" | "unlock") && !field("problem").is_empty()
+        if AuditCategory::Effect.contains(&action)
+            && matches!(field("command").as_str(), "open" | "unlock" | "unlock-long")
+            && !field("problem").is_empty()
         {
             let key = match field("problem").as_str() {
                 "refused" => "not-opened-refused",
@@ -54,6 +56,8 @@ impl Words {
         let key = match known {
             Some(AuditAction::VisitStep(StepKind::Signed)) if !field("paper").is_empty() => "recorded-paper-signature".to_owned(),
             Some(AuditAction::AccessAdmitted) if field("direction") == "out" => "let-somebody-out".to_owned(),
+            Some(AuditAction::ResourceDeployed) if field("spare") == "true" && field("state") == "active" => "saved-spare-lent".to_owned(),
+            Some(AuditAction::ResourceDeployed) if field("spare") == "true" && field("holder").is_empty() => "saved-spare-stock".to_owned(),
             Some(AuditAction::ResourceDeployed) if raw("subject").starts_with("badge ") => {
                 badge_message(&field("state"), &field("holder")).to_owned()
             }

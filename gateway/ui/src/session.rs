@@ -12,6 +12,7 @@ use cookie::{Cookie, SameSite};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_api::PageQuery;
+use spalla_api::access::pins::ShowOwnPin;
 use spalla_api::people::messages::{ChannelResult, RemovePushDevice, ShowOwnChannels};
 use spalla_api::people::passkeys::ListPasskeys;
 use spalla_api::people::sessions::{ChangePassword, LogIn, LogOut, LoginRequest, LogoutQuery, PasswordRequest, StartedSession};
@@ -200,7 +201,8 @@ pub(crate) async fn account_page(
     let passkeys = client.call(ListPasskeys { query: PageQuery::default() }).await?.data;
     let ways = client.call(ShowLoginWays {}).await?.data;
     let messages = client.call(ShowOwnChannels {}).await?.data;
-    let values = json!({ "problem": problem, "passkeys": passkeys, "ways": ways, "messages": messages, "tested": tested });
+    let pin = client.call_if_served(ShowOwnPin {}).await?.map(|own| own.data);
+    let values = json!({ "problem": problem, "pin": pin, "passkeys": passkeys, "ways": ways, "messages": messages, "tested": tested });
     client.page("pages/account.html", values).await
 }
 

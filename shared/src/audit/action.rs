@@ -125,6 +125,7 @@ actions! {
         DeviceTested "device.tested",
     }
     Door "door" {
+        DoorDuress "door.duress",
         DoorExitInEmergency "door.exit-in-emergency",
         DoorExitRequested "door.exit-requested",
         DoorForced "door.forced",

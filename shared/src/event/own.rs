@@ -47,6 +47,8 @@ own_events! {
     ConnectionAlarmEnded "spalla.connection.alarm-ended",
     DoorForced "spalla.device.forced",
     DoorHeld "spalla.device.held",
+    /// Somebody has typed their duress code. Data: `{door, holder}`.
+    Duress "spalla.device.duress",
     /// Somebody has left through a door that a plan with `exit_alarm` locks. Data: `{door, plan, holder}`.
     ExitInEmergency "spalla.device.exit-in-emergency",
     /// Another system has admitted a person whose access has ended.

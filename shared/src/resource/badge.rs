@@ -2,7 +2,7 @@
 
 use super::Declaration;
 use crate::card_format::{normalise_number, normalise_plate};
-use crate::id::PersonId;
+use crate::id::{PersonId, SiteId};
 use crate::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -16,7 +16,7 @@ const ID_HASH_LEN: usize = 12;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Badge {
-    /// The id of a person. Empty for a lost badge whose holder was deleted.
+    /// The id of a person. Empty for a lost badge whose holder was deleted, and for a spare card that no one has borrowed.
     #[serde(default)]
     pub holder: PersonId,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -26,6 +26,15 @@ pub struct Badge {
     /// HMAC-SHA-256 of the PIN with a key of the mesh, lower-case hex.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pin_hash: Option<Arc<str>>,
+    /// The same hash of a second PIN, which opens like the first and raises a silent alarm.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub duress_hash: Option<Arc<str>>,
+    /// The card is kept for lending. Until it ends, it replaces the other cards of its holder.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub spare: bool,
+    /// The only buildings in which a spare card opens doors. Empty: all.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub sites: Vec<SiteId>,
     /// The PIN also opens doors without a card.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub alone: bool,
@@ -74,6 +83,24 @@ impl Badge {
     /// A card that its holder has in the key `cards`.
     pub fn of_listed_card(holder: &PersonId, card: &Arc<str>) -> Self {
         Self { holder: holder.clone(), card: Some(card.clone()), listed: true, state: Some(BadgeState::Active), ..Self::default() }
+    }
+
+    /// A spare card that no one has borrowed.
+    pub fn in_stock(card: Option<Arc<str>>) -> Self {
+        Self { card, spare: true, state: Some(BadgeState::Expired), ..Self::default() }
+    }
+
+    pub fn is_lent(&self, now: Timestamp) -> bool {
+        self.spare && matches!(self.state_at(now), BadgeState::Active | BadgeState::Suspended)
+    }
+
+    pub fn works_at(&self, site: &SiteId) -> bool {
+        self.sites.is_empty() || self.sites.contains(site)
+    }
+
+    /// Of the PIN and of the duress code.
+    pub fn hashes(&self) -> impl Iterator<Item = &Arc<str>> {
+        self.pin_hash.iter().chain(&self.duress_hash)
     }
 
     pub fn kind(&self) -> BadgeKind {

@@ -1,7 +1,7 @@
 //! A device: its profile, its login, and the devices that it works with.
 
 use super::Declaration;
-use super::door_control::{DoorAlarms, UnlockSchedule};
+use super::door_control::{Demands, DoorAlarms, UnlockSchedule};
 use crate::card_format::CardFormat;
 use crate::device::{CapabilityKind, Cover, CoverOverrides, DoorModeName, ModePlan, Profile};
 use crate::id::DeviceId;
@@ -75,7 +75,13 @@ pub struct Device {
     /// For a reader: how it reports cards. `None`: as its building declares.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub card_format: Option<CardFormat>,
-    /// For a reader: whoever enters with a card also types their PIN.
+    /// For a door: what it demands besides a right, and when.
+    #[serde(default, skip_serializing_if = "Demands::is_empty")]
+    pub demands: Demands,
+    /// For a door: the access group whose members get the long opening of its profile.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub longer_opening_for: Option<Arc<str>>,
+    /// For a reader: it always demands card and PIN. Older than `demands`, which holds at all readers of a door.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub requires_pin: bool,
 }
@@ -139,6 +145,8 @@ impl Device {
             still_url: None,
             still_secret: None,
             card_format: None,
+            demands: Demands::default(),
+            longer_opening_for: None,
             requires_pin: false,
         }
     }

@@ -170,6 +170,7 @@ pub const REFUSED: &[(&str, &str)] = &[
 pub const DECLARED: &str = "
     ShowAlarmPicture ShowCameraStill ShowRollCallReport ShowFloorPicture UploadFloorPicture TestPrinter SendTestMessage
     ConfirmAreaRule PreviewAccess ListBadges GiveBadge SetPin SetBadgeState ListRevocations ChangeGroupMembers RemoveWatchEntry TestFlow
+    TakeOverPins AddSpareCard
     RecordScenario TestDeviceCommand SwitchFlow RemoveFlow ShowAccessSystem CompareAccessSystem ListSystemRecordsOfPerson
     DownloadBackup ChangeCertificates RotateSecrets InviteGateway RemoveMember TransferLeadership ShareCloudLogin TakeRestartTurn SkipEntry
     SetSiteAddress DemoteMember PreviewPromotion PromoteGateway
@@ -189,6 +190,7 @@ pub const SHARED: &str = "
     ListDeviceTypes ShowDeviceAuthority ShowOverview ListProblems
     ShowOrganisation ShowBrand ShowLogo ListCertificates ShowMesh ShowStateDigest ShowGatewayStatus CheckHealth CheckReadiness ShowMetrics
     CheckDoorReadiness UploadAttachment ShowAttachment UploadLinkAttachment ShowLinkAttachment
+    ShowOwnPin ChooseOwnPin ListSpareCards LendSpareCard TakeBackSpareCard
     ListRequestForms ListRequests SuggestKioskHosts AddVisitorPhoto ShowVisitorPhoto ReadIdDocument
     CheckInAtKiosk RegisterAtKiosk CheckOutAtKiosk ShowPass ShowGuestVisit SignAsGuest ShowWorkItemLink AnswerWorkItemLink ShowSafeLink AnswerSafeLink CallWebhook CheckWebhookAddress JoinMesh
     ShowLoginWays LogIn StartSignOn FinishSignOn StartPasskeyLogin LogInWithPasskey RequestMachineLogin TakeMachineSession
@@ -199,7 +201,7 @@ pub const SHARED: &str = "
 pub const EVERYBODY: &str = "
     WhoAmI ChangePassword ListPasskeys StartPasskeyRegistration AddPasskey AnswerMachineLogin ListRoles StreamChanges ListRegisters
     ListWorkItems ListPendingChanges ListFlows ListRequestForms ListRequests
-    ListEmergencies ListEmergencyPlans
+    ListEmergencies ListEmergencyPlans ShowOwnPin ChooseOwnPin
     UploadAttachment ShowOwnChannels ChooseChannels TestOwnChannels StartPushSubscription AddPushDevice RemovePushDevice
     CreateVisit PreviewVisitList ListVisits ListVisitBuildings";
 

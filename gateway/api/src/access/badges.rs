@@ -81,6 +81,14 @@ pub struct BadgeRow {
     pub listed: bool,
     /// The PIN opens doors without a card.
     pub alone: bool,
+    /// The PIN has a duress code.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_duress_code: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_spare: bool,
+    /// The card opens nothing while its holder has a spare card.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_replaced: bool,
     /// Another active person has it too, so it opens nothing.
     pub is_in_conflict: bool,
     /// Titles of up to three readers at which the card opens nothing, because its number does not fit their card format.
@@ -107,6 +115,9 @@ pub struct NewPin {
     /// The PIN also opens doors without a card.
     #[serde(default)]
     pub alone: bool,
+    /// A second PIN that opens like the first and raises a silent alarm. Without it, the person keeps the one they have.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub duress_code: Option<String>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
@@ -129,7 +140,7 @@ pub struct BadgeChange {
 /// The `details` of an error.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct BadgeRefusal {
-    /// `taken`, `lost`, `number`, `until` or `pin-length`.
+    /// Such as `taken`, `lost`, `number`, `until` or `pin-length`.
     pub fault: String,
     /// Who has the number.
     pub holder_name: Option<String>,

@@ -13,8 +13,10 @@ pub mod guidance;
 pub mod muster;
 pub mod muster_links;
 pub mod muster_reports;
+pub mod pins;
 pub mod rules;
 pub mod search;
+pub mod spare_cards;
 pub mod systems;
 pub mod visits;
 pub mod watch_list;
@@ -32,8 +34,10 @@ pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[
     muster::ENDPOINTS,
     muster_links::ENDPOINTS,
     muster_reports::ENDPOINTS,
+    pins::ENDPOINTS,
     rules::ENDPOINTS,
     search::ENDPOINTS,
+    spare_cards::ENDPOINTS,
     systems::ENDPOINTS,
     visits::actions::ENDPOINTS,
     visits::booking::ENDPOINTS,

@@ -53,7 +53,7 @@ endpoints! {
 /// 2 for a danger to life, 1 for a suspected one, else 0. `hazard` has 0: it can be gas, or only a leak.
 pub fn danger_to_life(kind: Option<&str>) -> u8 {
     match kind {
-        Some("fire-confirmed" | "panic" | "medical" | "needs-help") => 2,
+        Some("fire-confirmed" | "panic" | "duress" | "medical" | "needs-help") => 2,
         Some("fire-suspected") => 1,
         _ => 0,
     }

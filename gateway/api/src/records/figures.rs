@@ -25,6 +25,8 @@ pub const COUNTED: &[(&str, Figure)] = &[
     (AuditAction::AccessRefused.as_str(), Figure::Refusals),
     (AuditAction::DoorForced.as_str(), Figure::Alarms),
     (AuditAction::DoorHeld.as_str(), Figure::Alarms),
+    (AuditAction::DoorDuress.as_str(), Figure::Alarms),
+    ("spalla.device.duress", Figure::Alarms),
     ("spalla.device.forced", Figure::Alarms),
     ("spalla.device.held", Figure::Alarms),
     ("spalla.device.tampered", Figure::Alarms),
@@ -96,7 +98,7 @@ impl<'a> Recorded<'a> {
 
     /// Other groups record an alarm as an event that its building has recorded as `door.forced` or `door.held`.
     pub fn repeats_door_alarm(&self) -> bool {
-        let is_of_door = matches!(OwnEvent::parse(self.kind()), Some(OwnEvent::DoorForced | OwnEvent::DoorHeld));
+        let is_of_door = matches!(OwnEvent::parse(self.kind()), Some(OwnEvent::DoorForced | OwnEvent::DoorHeld | OwnEvent::Duress));
         self.is_event() && is_of_door && !self.is_in_own_trail() && self.text("id").is_some_and(is_made_by_gateway)
     }
 }

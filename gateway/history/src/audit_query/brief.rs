@@ -20,8 +20,20 @@ const STEPS: [&str; 14] = [
 ];
 
 /// The types of these events begin with `spalla.device.`.
-const ALARMS: [&str; 11] =
-    ["forced", "held", "tampered", "jammed", "fire-suspected", "fire-confirmed", "panic", "burglary", "medical", "hazard", "power-fault"];
+const ALARMS: [&str; 12] = [
+    "forced",
+    "held",
+    "tampered",
+    "jammed",
+    "fire-suspected",
+    "fire-confirmed",
+    "panic",
+    "duress",
+    "burglary",
+    "medical",
+    "hazard",
+    "power-fault",
+];
 
 /// Leaves out the steps between what people and doors decide, and copies of declarations. An approval is also recorded as a vote, and
 /// events that are no alarm as the decision or step that follows from them.

@@ -1,4 +1,4 @@
-//! The unlock schedule and the alarms of a door, and holding it open.
+//! What a door demands, its unlock schedule and its alarms, and holding it open.
 
 use super::editor::{Editor, whole};
 use crate::client::{Client, ROWS_PER_REQUEST};
@@ -14,10 +14,13 @@ use serde_json::{Map, Value, json};
 use spalla_api::access::door_control::{DoorControl, EndDoorHold, HoldDoor, NewHold, ShowDoorControl};
 use spalla_api::access::rules::{AccessGroupQuery, ListAccessGroups, ListSchedules};
 use spalla_api::content::Yaml;
-use spalla_shared::resource::{DoorAlarms, UnlockSchedule};
+use spalla_shared::resource::{DemandTimes, Demands, DoorAlarms, UnlockSchedule};
 use std::collections::BTreeMap;
 
 type Door = (String, String);
+
+/// The choice for a demand without a schedule. No schedule has this name.
+const ALWAYS: &str = "*";
 
 pub fn routes() -> Router<Ui> {
     Router::new()
@@ -33,6 +36,10 @@ fn address((site, name): &Door) -> String {
 #[derive(Default, Deserialize, Serialize)]
 #[serde(default)]
 struct ControlForm {
+    /// Empty, [`ALWAYS`], or the name of a schedule.
+    card_and_pin: String,
+    two_people: String,
+    longer_opening_for: String,
     schedule: String,
     first_person_in: String,
     held_after_seconds: String,
@@ -43,7 +50,12 @@ struct ControlForm {
 
 impl ControlForm {
     fn of(control: &DoorControl) -> Self {
+        let choice = |times: Option<&DemandTimes>| times.map_or("", |times| times.schedule.as_deref().unwrap_or(ALWAYS)).to_owned();
+        let [card_and_pin, two_people] = control.demands.each().map(choice);
         let form = Self {
+            card_and_pin,
+            two_people,
+            longer_opening_for: control.longer_opening_for.clone().unwrap_or_default().id,
             schedule: control.schedule.clone().unwrap_or_default().id,
             first_person_in: control.first_person_in.clone().unwrap_or_default().id,
             held_after_seconds: control.held_after_seconds.map(|seconds| seconds.to_string()).unwrap_or_default(),
@@ -93,6 +105,10 @@ async fn save(client: Client, Path(door): Path<Door>, Form(mut form): Form<Contr
     let alarms = Some(DoorAlarms { held_after_seconds, forced: !form.forced.is_empty() }).filter(|alarms| *alarms != DoorAlarms::default());
     document.extend([("kind".into(), json!("device")), ("unlock".into(), json!(unlock)), ("alarms".into(), json!(alarms))]);
     document.insert("inner".into(), json!((!form.inner.is_empty()).then_some(true)));
+    let times = |choice: &str| given(choice).map(|choice| DemandTimes { schedule: (choice != ALWAYS).then(|| choice.into()) });
+    let demands = Demands { card_and_pin: times(&form.card_and_pin), two_people: times(&form.two_people) };
+    document.insert("demands".into(), json!((!demands.is_empty()).then_some(demands)));
+    document.insert("longer_opening_for".into(), json!(given(&form.longer_opening_for)));
     document.retain(|_, value| !value.is_null());
     match client.apply_version(Yaml::of(&Value::Object(document)).0, Some(&editor.version)).await {
         Ok(result) => {

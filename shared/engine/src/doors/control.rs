@@ -12,13 +12,15 @@ mod entitlement;
 pub(crate) mod opening;
 pub(crate) mod record;
 mod shared_areas;
+mod two_people;
 
 pub use decision::REASON_LOCKDOWN;
 pub(crate) use decision::resume_decision;
-pub use opening::opening_command;
+pub use opening::{long_opening_command, opening_command};
 pub(crate) use record::record_decision_of_site;
 pub use shared_areas::ANSWER_TIMEOUT_MS;
 pub(crate) use shared_areas::answer_question;
+pub use two_people::SECOND_PERSON_WAIT_MS;
 
 use super::{interlock, presence};
 use crate::core::context::ApplyContext;

@@ -2,21 +2,24 @@
 //!
 //! ```text
 //! card, plate, code -> badge of a person | credential of a flow | denied
-//!                   -> reader with `requires_pin`: waits for the PIN of the holder
+//!                   -> where a PIN is demanded: waits for that of the holder
 //! PIN alone         -> badge of a person | credential of a flow | denied; five wrong ones pause the keypad
+//! duress code       -> as the PIN, and an alarm
 //! ```
 //! The gateway that receives a presentation replaces PINs and codes by their hashes, and names the credential of another group that a number
 //! stands for.
 
-use super::presence;
+use super::{demands, presence};
 use crate::core::context::ApplyContext;
-use crate::people::badges::lookup::{Claim, Standing};
+use crate::core::relay::{self, Receivers};
+use crate::people::badges::lookup::{self, Claim, Standing};
 use crate::state::State;
 use crate::state::badge::{FirstHalf, Keypad};
 use spalla_shared::audit::AuditAction;
-use spalla_shared::event::Event;
+use spalla_shared::cloud_messages::OutboxClass;
+use spalla_shared::event::{Event, OwnEvent};
 use spalla_shared::id::{Actor, CredentialId, DeviceId, PersonId};
-use spalla_shared::resource::BadgeKind;
+use spalla_shared::resource::{Badge, BadgeKind};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -70,8 +73,8 @@ pub fn identify(context: &mut ApplyContext, event: &Event, reader: &DeviceId, do
     if data.get("verified").is_some() && data.get(BY_NUMBER).is_none() {
         return Identified::Token;
     }
-    let requires_pin = context.state.devices.get(reader).is_some_and(|known| known.device.requires_pin)
-        && presence::is_entry(context.state, event) != Some(false);
+    let requires_pin =
+        demands::asks_for_pin(context.state, reader, context.time_of_day()) && presence::is_entry(context.state, event) != Some(false);
     let (shown, pin) = (read_number(context.state, reader, data, now), data.get(PIN_HASH));
     if shown.is_none() && pin.is_none() {
         return Identified::Token;
@@ -88,6 +91,10 @@ pub fn identify(context: &mut ApplyContext, event: &Event, reader: &DeviceId, do
             None => return denied("card-first", None),
         },
     };
+    // Also at a paused keypad: the person is in danger whether the door opens or not.
+    if let Some(holder) = pin.and_then(Value::as_str).and_then(|hash| under_duress(context.state, first.as_ref(), hash)) {
+        raise_duress(context, reader, door, &holder);
+    }
     if is_paused(context.state, reader, now) {
         return denied(REASON_PAUSED, first.as_ref());
     }
@@ -123,15 +130,15 @@ pub fn awaited_credential<'a>(state: &'a State, reader: &DeviceId) -> Option<&'a
 
 /// Whose card, plate or code the event has, or its denial. `None`: it has none.
 fn read_number(state: &State, reader: &DeviceId, data: &Value, now: Timestamp) -> Option<Result<FirstHalf, Identified>> {
-    let badge = match (crate::people::badges::lookup::read_card(state, reader, data), crate::people::badges::lookup::text(data, "plate")) {
+    let badge = match (lookup::read_card(state, reader, data), lookup::text(data, "plate")) {
         (Some(Ok(number)), _) => Some(BadgeKind::Card.id(&number)),
         (Some(Err(error)), _) => return Some(Err(denied(error.reason(), None))),
         (None, Some(plate)) => BadgeKind::Plate.id_of(&plate),
         (None, None) if data.get(CODE_HASH).is_some_and(Value::is_null) => return Some(Err(denied(REASON_UNAVAILABLE, None))),
-        (None, None) if data.get(CODE_HASH).is_some() || crate::people::badges::lookup::text(data, "code").is_some() => None,
+        (None, None) if data.get(CODE_HASH).is_some() || lookup::text(data, "code").is_some() => None,
         (None, None) => return None,
     };
-    let claim = badge.as_ref().and_then(|id| crate::people::badges::lookup::find(state, id, state.time_of_day_at(now)));
+    let claim = badge.as_ref().and_then(|id| lookup::find(state, id, state.time_of_day_at(now)));
     let key = badge.as_deref().or_else(|| data.get(CODE_HASH)?.as_str());
     let issued = issued(state, data, key, now).filter(|_| claim.as_ref().is_none_or(|claim| claim.standing.is_free()));
     Some(match (issued, claim) {
@@ -145,11 +152,10 @@ fn read_number(state: &State, reader: &DeviceId, data: &Value, now: Timestamp) -
 
 /// The credential that a number stands for, and its holder: as the gateway has found it in either group, or else in this one.
 fn issued(state: &State, data: &Value, key: Option<&str>, now: Timestamp) -> Option<(CredentialId, PersonId)> {
-    let named =
-        || Some((CredentialId::new(data.get("credentialId")?.as_str()?), crate::people::badges::lookup::text(data, "holder")?.into()));
+    let named = || Some((CredentialId::new(data.get("credentialId")?.as_str()?), lookup::text(data, "holder")?.into()));
     let own = || {
-        crate::people::badges::lookup::credential(state, key?, state.time_of_day_at(now))
-            .map(|credential| (credential.id.clone(), crate::people::badges::lookup::person_of(credential).into()))
+        lookup::credential(state, key?, state.time_of_day_at(now))
+            .map(|credential| (credential.id.clone(), lookup::person_of(credential).into()))
     };
     data.get(BY_NUMBER).and_then(|_| named()).or_else(own)
 }
@@ -164,7 +170,7 @@ fn first_alone(first: FirstHalf) -> Identified {
 
 fn second_half(state: &State, first: FirstHalf, hash: &str, now: Timestamp) -> Identified {
     // The card can have ended, or changed hands, since it was presented.
-    let claim = first.badge.as_ref().and_then(|id| crate::people::badges::lookup::find(state, id, state.time_of_day_at(now)));
+    let claim = first.badge.as_ref().and_then(|id| lookup::find(state, id, state.time_of_day_at(now)));
     let is_unchanged = match (&first.credential, &claim) {
         (Some(_), claim) => claim.as_ref().is_none_or(|claim| claim.standing.is_free()),
         (None, claim) => *claim == Some(Claim { holder: Some(first.holder.clone()), standing: Standing::Active }),
@@ -172,27 +178,40 @@ fn second_half(state: &State, first: FirstHalf, hash: &str, now: Timestamp) -> I
     match pin_of(state, &first.holder, now) {
         _ if !is_unchanged => denial_of(claim, first.badge),
         None => denied(REASON_NO_PIN, Some(&first)),
-        Some(own) if own != hash => denied("wrong-pin", Some(&first)),
+        Some(own) if own.hashes().all(|own| **own != *hash) => denied("wrong-pin", Some(&first)),
         Some(_) => first_alone(first),
     }
 }
 
 fn pin_alone(state: &State, data: &Value, hash: &str, now: Timestamp) -> Identified {
-    let Some(badge) = crate::people::badges::lookup::pins(state, hash).next().cloned() else {
+    let Some(badge) = lookup::pins(state, hash).next().cloned() else {
         let issued = issued(state, data, Some(hash), now);
         return issued.map_or_else(|| denied("wrong-pin", None), |(id, _)| Identified::Credential { id, card: None });
     };
-    match crate::people::badges::lookup::find(state, &badge, state.time_of_day_at(now)) {
+    match lookup::find(state, &badge, state.time_of_day_at(now)) {
         Some(Claim { holder: Some(person), standing: Standing::Active }) => Identified::Person { person, badge },
         claim => denial_of(claim, Some(badge)),
     }
 }
 
-/// The hash of the person's PIN, if it is active.
-fn pin_of<'a>(state: &'a State, person: &str, now: Timestamp) -> Option<&'a str> {
-    let id = BadgeKind::Pin.id(person);
-    crate::people::badges::lookup::find(state, &id, state.time_of_day_at(now)).filter(|claim| claim.standing == Standing::Active)?;
-    state.badges.declared.get(&id)?.pin_hash.as_deref()
+fn pin_of<'a>(state: &'a State, person: &str, now: Timestamp) -> Option<&'a Badge> {
+    lookup::active_pin(state, person, state.time_of_day_at(now))
+}
+
+/// Whose duress code was typed: after the card `first`, or alone.
+fn under_duress(state: &State, first: Option<&FirstHalf>, hash: &str) -> Option<PersonId> {
+    let id = first.map(|first| BadgeKind::Pin.id(&first.holder)).or_else(|| lookup::pins(state, hash).next().cloned())?;
+    state.badges.declared.get(&id).filter(|pin| pin.duress_hash.as_deref() == Some(hash)).map(|pin| pin.holder.clone())
+}
+
+/// The decision, its record and the commands to the door and the reader stay as they are for the PIN.
+fn raise_duress(context: &mut ApplyContext, reader: &DeviceId, door: &DeviceId, holder: &PersonId) {
+    let data = Value::object([("door", Value::from(door.as_str())), ("holder", Value::String(holder.to_text()))]);
+    context.audit(Actor::device(reader), AuditAction::DoorDuress, door.as_str(), data.clone());
+    let source = format!("/sites/{}/devices/{}", door.site(), door.name());
+    let mut event = context.new_event(OwnEvent::Duress, source, Some(door.as_str().into()), data);
+    event.extensions.insert(Event::ALARM.into(), Value::Bool(true));
+    relay::raise(context, event, Receivers::All(OutboxClass::Alarm));
 }
 
 fn denial_of(claim: Option<Claim>, badge: Option<Arc<str>>) -> Identified {

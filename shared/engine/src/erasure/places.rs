@@ -27,6 +27,7 @@ pub(crate) fn erase(state: &mut State, erasure: &Erasure) {
     }
     state.admissions.badge_openings.retain(|_, opening| !erasure.is_person(&opening.person));
     state.admissions.grants.retain(|grant| !erasure.is_person(&grant.person));
+    state.admissions.first_people.retain(|_, first| !first.presentation.holder.as_ref().is_some_and(|holder| erasure.is_person(holder)));
     state.admissions.waiting.retain(|_, waiting| !waiting.presentation.holder.as_ref().is_some_and(|holder| erasure.is_person(holder)));
     let marks = std::mem::take(&mut state.roll_call.marks);
     state.roll_call.marks = marks

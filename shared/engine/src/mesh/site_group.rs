@@ -14,7 +14,7 @@ use crate::declare::{deletion, deploy};
 use crate::doors::control;
 use crate::doors::door_control;
 use crate::doors::identification::PIN_HASH;
-use crate::doors::{interlock, passage, presence};
+use crate::doors::{demands, interlock, passage, presence};
 use crate::erasure;
 use crate::events;
 use crate::events::DoorHandling;
@@ -205,7 +205,7 @@ pub fn presenter(site: &State, event: &Event) -> Option<PersonId> {
     let badge = match (lookup::read_card(site, &reader, data), lookup::text(data, "plate")) {
         (Some(number), _) => BadgeKind::Card.id(&number.ok()?),
         (None, Some(plate)) => BadgeKind::Plate.id_of(&plate)?,
-        (None, None) if site.devices.get(&reader)?.device.requires_pin => {
+        (None, None) if demands::asks_for_pin(site, &reader, site.date_of_event(event.time)) => {
             return Some(site.badges.keypads.get(&reader)?.first_half.as_ref()?.holder.clone());
         }
         (None, None) => lookup::pins(site, data.get(PIN_HASH)?.as_str()?).next()?.clone(),

@@ -273,6 +273,11 @@ impl State {
         self.badges.declared.get(id)
     }
 
+    /// By id, whether they are lent or not.
+    pub fn spare_cards(&self) -> impl Iterator<Item = (&Arc<str>, &Badge)> {
+        self.badges.declared.iter().filter(|(_, badge)| badge.spare && !badge.is_lost())
+    }
+
     pub fn is_badge_lost(&self, id: &str) -> bool {
         self.declared_badge(id).is_some_and(Badge::is_lost)
     }

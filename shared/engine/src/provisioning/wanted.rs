@@ -106,7 +106,14 @@ impl Planner {
             Holder::Pass(_) => self.of_pass(state, &passes, &limits),
             Holder::Erased(_) => None,
         });
-        wanted.unwrap_or_default()
+        let mut wanted = wanted.unwrap_or_default();
+        // The holder's own cards return then, also to a system that could not take the spare card.
+        if let Holder::Person(id) = holder
+            && let Some((_, spare)) = lookup::spare_of(state, id, self.now)
+        {
+            wanted.changes_at = Some(wanted.changes_at.unwrap_or(Timestamp::MAX).min(spare.ends_at()));
+        }
+        wanted
     }
 
     fn of_person(&mut self, state: &State, person: &Person, passes: &[Pass], limits: &AccessCapabilities) -> Option<Wanted> {
@@ -130,6 +137,7 @@ impl Planner {
             let is_own = |claim: lookup::Claim| claim.standing == Standing::Active && claim.holder.as_ref() == Some(&person.id);
             let ends_at = entitlement.floor(badge.ends_at().min(now.plus(HORIZON_MS)), step_ms);
             let is_valid = lookup::find(state, &id, now).is_some_and(is_own) && blocks::find(state, None, Some(&id)).is_none();
+            let is_valid = is_valid && badge.works_at(&system.site);
             let Some(card) = badge.card.filter(|_| is_valid && access.from.max(now) < ends_at) else { continue };
             has_card = true;
             match system.number_of(&card).filter(|number| number.len() <= limits.card_length_max && cards.len() < limits.cards_max) {

@@ -126,8 +126,8 @@ impl BadgeIndex {
 
     pub(crate) fn set_badge(&mut self, id: &Arc<str>, badge: &Badge, is_present: bool) {
         self.held.set(badge.holder.to_text(), id.clone(), is_present);
-        if let Some(hash) = badge.pin_hash.as_ref().filter(|_| badge.alone) {
-            self.pins.set(hash.clone(), id.clone(), is_present);
+        if badge.alone {
+            badge.hashes().for_each(|hash| self.pins.set(hash.clone(), id.clone(), is_present));
         }
     }
 

@@ -1,13 +1,13 @@
-//! Badges: the cards, number plates and PINs of people, and the enrolment of a card at a reader.
+//! Badges: the cards and number plates of people, the state of any badge, and the enrolment of a card at a reader.
 
 use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
 use crate::declare::change_control;
 use crate::ingress::RecentCard;
-use crate::mesh::secrets::badge_key::{KeyError, Secret, new_seed};
+use crate::mesh::secrets::badge_key::KeyError;
 use spalla_api::access::badges::{
     BadgeChange, BadgeRefusal, BadgeRow, CardReader, GiveBadge, ListBadges, ListCardReaders, NewBadge, PresentedCard, ReaderStatus,
-    SetBadgeState, SetPin, ShowPresentedCard,
+    SetBadgeState, ShowPresentedCard,
 };
 use spalla_api::people::card_list;
 use spalla_api::{ApiError, Data, ErrorCode, Page, Read};
@@ -22,16 +22,12 @@ use spalla_shared::resource::{Badge, BadgeKind, BadgeState, Device, Resource};
 use spalla_shared::time::Timestamp;
 use spalla_shared::time_zone::WallTime;
 use spalla_shared::verb::Verb;
-use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-const PIN_LEN: RangeInclusive<usize> = 4..=12;
-/// Without a card, a guess is tried against the PINs of all people at once.
-const ALONE_PIN_LEN_MIN: usize = 6;
 const UNFIT_READERS_MAX: usize = 3;
 
 pub fn routes() -> Routes {
-    Routes::default().serve(list).serve(give).serve(set_pin).serve(set_state).serve(readers).serve(presented_card)
+    Routes::default().serve(list).serve(give).serve(set_state).serve(readers).serve(presented_card)
 }
 
 async fn list(app: App, ListBadges { person }: ListBadges) -> Result<Read<Vec<BadgeRow>>, ApiError> {
@@ -53,6 +49,9 @@ pub(crate) fn rows(state: &State, person: &str, now: Timestamp) -> Vec<BadgeRow>
         valid_until: badge.valid_until.is_some().then(|| badge.ends_at().into()),
         listed: lookup::listing(state, &id).any(|listing| *listing.id == *person),
         alone: badge.alone,
+        has_duress_code: badge.duress_hash.is_some(),
+        is_spare: badge.spare,
+        is_replaced: lookup::find(state, &id, now).is_some_and(|claim| claim.standing == Standing::Replaced),
         is_in_conflict: lookup::find(state, &id, now).is_some_and(|claim| claim.standing == Standing::Conflict),
         unfit_readers: badge.card.iter().flat_map(|card| lookup::unfit_readers(state, card)).take(UNFIT_READERS_MAX).map(title).collect(),
         id: id.to_string(),
@@ -79,7 +78,7 @@ async fn give(app: App, principal: Principal, GiveBadge { person, body }: GiveBa
 }
 
 /// A deploy checks the same. This adds the details that pages put into words.
-fn check_number(state: &State, badge: &Badge) -> Result<(), ApiError> {
+pub(super) fn check_number(state: &State, badge: &Badge) -> Result<(), ApiError> {
     let (kind, number) = (badge.kind().as_str(), badge.number().map_or("", |number| &**number));
     if let Some(Err(mangled)) = badge.card.as_deref().map(card_list::check) {
         return Err(refusal("mangled", None, mangled.to_string()));
@@ -100,27 +99,8 @@ fn check_number(state: &State, badge: &Badge) -> Result<(), ApiError> {
     Err(refusal("taken", Some(state.person_name(&other)), message))
 }
 
-fn refusal(fault: &str, holder_name: Option<String>, message: String) -> ApiError {
+pub(super) fn refusal(fault: &str, holder_name: Option<String>, message: String) -> ApiError {
     ApiError::invalid(message).with_details(BadgeRefusal { fault: fault.into(), holder_name })
-}
-
-async fn set_pin(app: App, principal: Principal, SetPin { person, body }: SetPin) -> Result<Data<BadgeChange>, ApiError> {
-    let (len_min, len_max) = (if body.alone { ALONE_PIN_LEN_MIN } else { *PIN_LEN.start() }, *PIN_LEN.end());
-    let is_valid = |pin: &str| (len_min..=len_max).contains(&pin.len()) && pin.bytes().all(|digit| digit.is_ascii_digit());
-    if body.pin.as_deref().is_some_and(|pin| !is_valid(pin)) {
-        return Err(refusal(
-            "pin-length",
-            None,
-            format!("this PIN must have {len_min} to {len_max} digits; enter another one, or have one drawn"),
-        ));
-    }
-    require_person(&app.group.state().read(), &person)?;
-    let hasher = app.badge_key.get_or_create().await?;
-    let pin = body.pin.clone().unwrap_or_else(|| hasher.derive(Secret::Pin, &new_seed()));
-    let (pin_hash, state) = (Some(hasher.hash(Secret::Pin, &pin)), Some(BadgeState::Active));
-    let new = Badge { holder: person.into(), pin_hash, alone: body.alone, state, ..Badge::default() };
-    let Data { data } = change(&app, &principal, &new.id(), |_| Ok(new.clone())).await?;
-    Ok(Data { data: BadgeChange { pin: body.pin.is_none().then_some(pin), ..data } })
 }
 
 async fn set_state(
@@ -138,7 +118,7 @@ async fn set_state(
     change(&app, &principal, &id, derive).await
 }
 
-async fn change(
+pub(super) async fn change(
     app: &App,
     principal: &Principal,
     id: &str,
@@ -164,7 +144,7 @@ impl From<KeyError> for ApiError {
     }
 }
 
-fn require_person(state: &State, person: &str) -> Result<(), ApiError> {
+pub(super) fn require_person(state: &State, person: &str) -> Result<(), ApiError> {
     let missing = || ApiError::not_found(format!("there is no person `{person}`; declare the person first"));
     state.person(person).map(drop).ok_or_else(missing)
 }

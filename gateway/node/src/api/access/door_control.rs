@@ -7,6 +7,7 @@ use spalla_api::access::rules::Titled;
 use spalla_api::{ApiError, Data, Read, Time};
 use spalla_engine::command::HoldCommand;
 use spalla_engine::core::schedules;
+use spalla_engine::doors::control::long_opening_command;
 use spalla_engine::doors::door_control::unlocking::{self, HOLD_MINUTES_MAX, Obstacle};
 use spalla_engine::doors::interlock::CONTACT_PROPERTY;
 use spalla_engine::doors::modes::{self, DoorMode};
@@ -39,6 +40,7 @@ fn declared(mesh: &State, door: &DeviceId) -> Option<DoorControl> {
     let titled =
         |id: &str, title: Option<&str>| Titled { id: id.into(), title: title.filter(|title| !title.is_empty()).unwrap_or(id).into() };
     let (unlock, wanted) = (device.unlock.as_ref(), device.alarms.unwrap_or_default());
+    let readers = || mesh.all_devices().filter(|reader| reader.opens.as_ref() == Some(door));
 
     Some(DoorControl {
         door: titled(door.as_str(), Some(&device.title)),
@@ -57,6 +59,19 @@ fn declared(mesh: &State, door: &DeviceId) -> Option<DoorControl> {
         is_inner: device.inner,
         alarm_when_forced: wanted.forced,
         held_after_seconds: wanted.held_after_seconds,
+        demands: device.demands.clone(),
+        demand_schedules: device
+            .demands
+            .schedules()
+            .map(|name| titled(name, mesh.schedule(name).map(|schedule| &*schedule.title)))
+            .collect(),
+        has_reader: device.connection.is_none() && readers().next().is_some(),
+        readers_with_pin: readers()
+            .filter(|reader| reader.requires_pin)
+            .map(|reader| titled(reader.id.as_str(), Some(&reader.title)))
+            .collect(),
+        can_open_longer: long_opening_command(profile).is_some(),
+        longer_opening_for: device.longer_opening_for.as_ref().map(|name| titled(name, mesh.access_group(name).map(|group| &*group.title))),
         now: None,
     })
 }

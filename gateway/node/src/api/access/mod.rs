@@ -15,9 +15,11 @@ pub mod muster;
 pub mod muster_links;
 mod muster_reports;
 mod passages;
+mod pins;
 mod preview;
 mod rules;
 pub mod search;
+mod spare_cards;
 mod systems;
 pub(super) mod titles;
 pub mod visits;
@@ -39,9 +41,11 @@ pub fn routes() -> Routes {
         .merge(muster_reports::routes())
         .merge(entitlements::routes())
         .merge(passages::routes())
+        .merge(pins::routes())
         .merge(preview::routes())
         .merge(rules::routes())
         .merge(search::routes())
+        .merge(spare_cards::routes())
         .merge(systems::routes())
         .merge(visits::routes())
         .merge(watch_list::routes())

@@ -189,6 +189,7 @@ fn sentence(kind: GainKind, gain: &ChangeGain) -> String {
         GainKind::Owner => format!("Who keeps access to {who} is decided by: {what}."),
         GainKind::Reader => format!("{who} opens a door that it did not open."),
         GainKind::Pin => format!("{who} no longer protects its door with a PIN."),
+        GainKind::Demand => format!("{who} demands a PIN or a second person at fewer times."),
         GainKind::Exit => format!("{who} becomes an exit: it opens for every known badge, also in a lockdown."),
         GainKind::CardFormat => format!("{who} reads cards in another way, so other cards can count as yours."),
         GainKind::Wiring => format!("{who} sends or receives other messages, which can open doors."),

@@ -32,6 +32,9 @@ fn check_doors(after: &AfterDeploy, doors: &Doors) -> Result<(), String> {
     if let Some(door) = doors.values().find(|door| door.requires_pin) {
         return Err(format!("its system decides about `{}`, and gets no PINs of people; remove `requires_pin`", door.id));
     }
+    if let Some(door) = doors.values().find(|door| !door.demands.is_empty()) {
+        return Err(format!("its system decides about `{}`, so Spalla cannot enforce `demands`; set them up in that system", door.id));
+    }
     for area in after.all::<Area>() {
         let rule = match area.anti_passback {
             _ if area.interlock => "interlock",

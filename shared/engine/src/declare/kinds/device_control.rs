@@ -1,6 +1,7 @@
-//! Checks the keys `unlock` and `alarms` of a door.
+//! Checks the keys `unlock`, `alarms`, `demands` and `longer_opening_for` of a door.
 
 use super::{AfterDeploy, Index, Kind, check_declared};
+use crate::doors::control::long_opening_command;
 use crate::doors::door_control::{alarms, unlocking};
 use crate::doors::interlock::CONTACT_PROPERTY;
 use crate::state::State;
@@ -10,6 +11,7 @@ use spalla_shared::resource::{AccessGroup, Area, Device, DoorAlarms, Policy, Res
 use std::collections::BTreeSet;
 
 pub(super) fn check(after: &AfterDeploy, device: &Device, profile: &Profile) -> Result<(), String> {
+    check_admission(after, device, profile)?;
     if device.unlock.is_none() && device.alarms.is_none() {
         return Ok(());
     }
@@ -41,18 +43,41 @@ pub(super) fn check(after: &AfterDeploy, device: &Device, profile: &Profile) -> 
     Ok(())
 }
 
+fn check_admission(after: &AfterDeploy, device: &Device, profile: &Profile) -> Result<(), String> {
+    if !device.demands.is_empty() && !profile.can_open() {
+        return Err("`demands` is only for doors; set it at the door, not at its reader".into());
+    }
+    device.demands.schedules().try_for_each(|schedule| check_declared::<Schedule>(after, "demands", schedule))?;
+    let Some(group) = &device.longer_opening_for else { return Ok(()) };
+    if long_opening_command(profile).is_none() {
+        return Err(format!(
+            "profile `{}` has no command `unlock-long`, so the device alone decides how long it opens; remove `longer_opening_for`",
+            profile.name
+        ));
+    }
+    check_declared::<AccessGroup>(after, "longer_opening_for", group)
+}
+
 /// Whether the declaration unlocks the door at other times than before.
 pub(super) fn changes_unlocking(state: &State, device: &Device) -> bool {
     device.unlock.is_some() && Device::find(state, device.id.as_str()).is_none_or(|known| known.unlock != device.unlock)
 }
 
 pub(super) fn references_to(device: &Device, target: &ResourceKey) -> Vec<String> {
-    let is_named = device.unlock.as_ref().is_some_and(|unlock| match target.kind {
-        ResourceKind::Schedule => unlock.schedule == target.name,
-        ResourceKind::AccessGroup => unlock.first_person_in.as_ref() == Some(&target.name),
-        _ => false,
-    });
-    Vec::from_iter(is_named.then(|| format!("device {} names it under `unlock`; change that door first", device.id)))
+    let (unlock, name) = (device.unlock.as_ref(), &target.name);
+    let keys = match target.kind {
+        ResourceKind::Schedule => [
+            ("unlock", unlock.is_some_and(|unlock| unlock.schedule == *name)),
+            ("demands", device.demands.schedules().any(|own| own == name)),
+        ],
+        ResourceKind::AccessGroup => [
+            ("unlock", unlock.is_some_and(|unlock| unlock.first_person_in.as_ref() == Some(name))),
+            ("longer_opening_for", device.longer_opening_for.as_ref() == Some(name)),
+        ],
+        _ => return Vec::new(),
+    };
+    let naming = keys.into_iter().filter(|(_, is_named)| *is_named);
+    naming.map(|(key, _)| format!("device {} names it under `{key}`; change that door first", device.id)).collect()
 }
 
 struct DoorsWithExitReport(BTreeSet<DeviceId>);

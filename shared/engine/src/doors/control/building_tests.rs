@@ -1,5 +1,6 @@
 //! The groups of two buildings decide about their doors, and the mesh group learns of it afterwards.
 
+mod demands;
 mod endings;
 mod exits;
 mod other_sites;

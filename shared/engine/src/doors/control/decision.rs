@@ -2,16 +2,16 @@
 //!
 //! ```text
 //! age -> who is it? -> block -> rules and grants -> (the mesh group, for areas that span sites; in the mesh group, the site of the door)
-//!     -> anti-passback -> mode of the door -> holds and interlock -> opening -> records
+//!     -> anti-passback -> mode of the door -> second person -> holds and interlock -> opening -> records
 //! ```
 
 use super::shared_areas::{self, ANSWER_TIMEOUT_MS};
-use super::{check_age, credential, door_site, entitlement, is_verified, opening, record};
+use super::{check_age, credential, door_site, entitlement, is_verified, opening, record, two_people};
 use crate::core::context::ApplyContext;
 use crate::doors::identification::{self, Identified};
 use crate::doors::modes::{self, DoorMode};
 use crate::doors::presence::{self, EntryCheck};
-use crate::doors::{blocks, door_control, interlock, passage};
+use crate::doors::{blocks, demands, door_control, interlock, passage};
 use crate::legacy::v3;
 use crate::state::State;
 use crate::state::access_snapshot::AccessSnapshot;
@@ -25,6 +25,8 @@ use std::sync::Arc;
 
 /// Reason of a denial.
 pub const REASON_LOCKDOWN: &str = "lockdown";
+const REASON_PASS_WITHOUT_PIN: &str = "pass-without-pin";
+const REASON_SPARE_ELSEWHERE: &str = "spare-of-other-building";
 
 pub(super) fn decide(
     context: &mut ApplyContext,
@@ -101,7 +103,13 @@ fn identify(
     let none = CredentialId::new("");
     Some(match identification::identify(context, event, &presentation.reader, &presentation.door) {
         Identified::AwaitsPin => return None,
-        Identified::Token => entitlement::of_credential(context, presentation, is_verified(event), snapshot),
+        Identified::Token => {
+            let lacks_pin = !presentation.is_exit() && demands::of_door(context.state, &presentation.door, context.time_of_day()).pin;
+            match entitlement::of_credential(context, presentation, is_verified(event), snapshot) {
+                Ok(permit) if lacks_pin && !permit.is_emergency => Err(REASON_PASS_WITHOUT_PIN.into()),
+                entitled => entitled,
+            }
+        }
         Identified::Credential { id, card } => {
             presentation.holder = credential::find(context.state, &id, snapshot).map(|credential| credential.holder.clone());
             presentation.credential = id;
@@ -116,7 +124,11 @@ fn identify(
             entitlement::of_credential(context, presentation, true, snapshot)
         }
         Identified::Person { person, badge } => {
+            let is_elsewhere = context.state.declared_badge(&badge).is_some_and(|badge| !badge.works_at(&presentation.door.site()));
             (presentation.holder, presentation.badge, presentation.credential) = (Some(person.clone()), Some(badge), none);
+            if is_elsewhere && !presentation.is_exit() {
+                return Some(Err(REASON_SPARE_ELSEWHERE.into()));
+            }
             let pin = event.data.get(identification::PIN_HASH).map(|_| BadgeKind::Pin.id(&person));
             if !presentation.is_exit() && blocks::find(context.state, None, pin.as_deref()).is_some() {
                 return Some(Err(blocks::REASON_BLOCKED.into()));
@@ -211,7 +223,16 @@ fn admit(
         return Err(REASON_LOCKDOWN.into());
     }
     let is_released = mode == DoorMode::Released || opening::is_evacuating(context.state, door, snapshot);
+    let is_exempt = presentation.is_exit() || permit.is_emergency || is_released;
+    let needs_two = !is_exempt && demands::of_door(context.state, door, context.time_of_day()).two_people;
+    let first = if needs_two { Some(two_people::take_first(context, presentation, &permit)?) } else { None };
+    if is_stopped && first.as_ref().is_some_and(|first| !modes::plans::admits(context.state, door, first.presentation.holder.as_ref())) {
+        return Err(REASON_LOCKDOWN.into());
+    }
     let until = opening::open(context, presentation, permit.is_emergency || is_released, snapshot)?;
+    if let Some(first) = first {
+        conclude(context, &first.presentation, Ok(first.permit));
+    }
     // A blocked badge or pass may be in other hands.
     permit.is_holder_in_doubt |= blocks::find(context.state, None, Some(presentation.medium())).is_some();
     context.state.admissions.badge_openings.remove(door);
@@ -229,7 +250,7 @@ fn admit(
 fn conclude(context: &mut ApplyContext, presentation: &Presentation, decision: Result<Permit, Denial>) {
     let source = format!("/sites/{}/devices/{}", presentation.reader.site(), presentation.reader.name());
     record::in_visit(context, presentation, &decision);
-    let evidence = match (&decision, opening::command_of(context.state, &presentation.door)) {
+    let evidence = match (&decision, opening::command_for(context.state, presentation)) {
         (Ok(permit), Ok((_, opening_ms))) if context.state.rules().has_one_passage() => {
             passage::record_grant(context, presentation, permit, opening_ms)
         }

@@ -4,7 +4,7 @@ use crate::core::caller::CallOutcome;
 use crate::core::context::ApplyContext;
 use crate::doors::commands;
 use crate::doors::commands::DeviceCommand;
-use crate::doors::{interlock, modes};
+use crate::doors::{interlock, modes, rules};
 use crate::state::State;
 use crate::state::access_snapshot::AccessSnapshot;
 use crate::state::admission::{Denial, Presentation};
@@ -19,6 +19,8 @@ use std::sync::Arc;
 
 /// Preferred opening commands of a door, in this order.
 const PREFERRED_OPENING_COMMANDS: [&str; 2] = ["open", "unlock"];
+/// The command of a profile for people who need more time.
+const LONG_OPENING_COMMAND: &str = "unlock-long";
 
 /// The command that opens the door for one passage, and the time within which it is executed and over. A credential never holds a door
 /// open, so the device must end the opening itself.
@@ -40,6 +42,31 @@ pub(super) fn command_of(state: &State, door: &DeviceId) -> Result<(Arc<str>, u6
     state.profiles.get(&declared.device.profile).and_then(|profile| opening_command(profile)).ok_or("no-opening-command")
 }
 
+/// As [`opening_command`], for people who need more time. `None`: the device has only one pulse.
+pub fn long_opening_command(profile: &Profile) -> Option<(Arc<str>, u64)> {
+    Some((LONG_OPENING_COMMAND.into(), profile.command(LONG_OPENING_COMMAND)?.opening_ms()?))
+}
+
+/// The command that opens the door for this person.
+pub(super) fn command_for(state: &State, presentation: &Presentation) -> Result<(Arc<str>, u64), &'static str> {
+    long_command_for(state, presentation).map_or_else(|| command_of(state, &presentation.door), Ok)
+}
+
+fn long_command_for(state: &State, presentation: &Presentation) -> Option<(Arc<str>, u64)> {
+    let door = state.device(&presentation.door)?;
+    let (group, holder) = (door.longer_opening_for.as_ref()?, presentation.holder.as_deref()?);
+    if !rules::is_member(state, group, holder.strip_prefix("user:").unwrap_or(holder)) {
+        return None;
+    }
+    long_opening_command(state.profiles.get(&door.profile)?)
+}
+
+/// From when a door that opens `now` counts as held open: for somebody who needs more time, from the end of their opening.
+pub(crate) fn held_from(state: &State, door: &DeviceId, now: Timestamp) -> Timestamp {
+    let grants = state.admissions.grants.iter().filter(|grant| grant.presentation.door == *door);
+    grants.filter(|grant| long_command_for(state, &grant.presentation).is_some()).map(|grant| grant.until).fold(now, Timestamp::max)
+}
+
 /// Whether a flow of either group holds the door open for an evacuation or a fire.
 pub(super) fn is_evacuating(state: &State, door: &DeviceId, snapshot: Option<&AccessSnapshot>) -> bool {
     let holds = state.device_commands.holds.get(door).into_iter().chain(snapshot.map(|snapshot| &snapshot.holds));
@@ -56,7 +83,7 @@ pub(crate) fn open(
 ) -> Result<Timestamp, Denial> {
     let door = &presentation.door;
     let priority = priority(context.state, presentation, is_emergency, snapshot);
-    let (command, opening_ms) = command_of(context.state, door)?;
+    let (command, opening_ms) = command_for(context.state, presentation)?;
     let request = CommandRequest { command: &command, mode: Some(Mode::Open), priority, flow: None };
     if snapshot.is_some_and(|snapshot| precedence::refusal(&snapshot.holds, &request).is_some()) {
         return Err("refused".into());

@@ -73,7 +73,7 @@ fn reserve(context: &mut ApplyContext, presentation: &Presentation) -> Result<Ar
         return Err("interlock".into());
     }
     // The site may open the door as long as it waits for this answer.
-    let until = context.now.plus(ANSWER_TIMEOUT_MS + opening::command_of(context.state, door)?.1);
+    let until = context.now.plus(ANSWER_TIMEOUT_MS + opening::command_for(context.state, presentation)?.1);
     presence::await_entry(context, presentation, until);
     interlock::record_unlocked(context, door, until);
     Ok(answer)

@@ -10,6 +10,7 @@
 use super::openings::{FORCED_DELAY_MS, PASSAGE_MS, alarms_of, expect_passage, new_event, update};
 use crate::core::context::ApplyContext;
 use crate::core::relay::{self, Receivers};
+use crate::doors::control::opening;
 use crate::doors::interlock::CONTACT_PROPERTY;
 use crate::doors::modes::observation::{REPORTS_MAX, Readings};
 use crate::doors::modes::{self, DoorMode};
@@ -102,6 +103,7 @@ fn watch_movement(context: &mut ApplyContext, door: &DeviceId, movement: Movemen
     let now = context.now;
     let alarms = alarms_of(context.state, door);
     let is_expected = context.state.door_control.watches.get(door).is_some_and(|watch| at <= watch.expected_until);
+    let held_from = opening::held_from(context.state, door, now);
     let is_explained = is_expected || is_kept_open(context.state, door, now);
     if movement == Movement::Opened && !is_explained {
         modes::plans::record_exit(context, door, None);
@@ -120,7 +122,7 @@ fn watch_movement(context: &mut ApplyContext, door: &DeviceId, movement: Movemen
                     watch.forced_at = Some(now.plus(FORCED_DELAY_MS));
                 }
                 watch.has_alarm = false;
-                watch.held_at = held_at(alarms, now);
+                watch.held_at = held_at(alarms, held_from);
             }
         }
     });

@@ -26,7 +26,7 @@ pub fn find_rules(state: &State, resources: &[Resource]) -> Vec<String> {
         }
     }
     findings.extend(resources.iter().filter_map(AccessRule::of).filter_map(|rule| equipment.check_access_rule(rule)));
-    findings.extend(devices().filter_map(|device| equipment.check_first_person_in(device)));
+    findings.extend(devices().filter_map(|device| equipment.check_door(device)));
     findings
 }
 
@@ -96,7 +96,10 @@ impl<'a> Equipment<'a> {
         Some(format!("access-rule {}: it has no effect at {doors}, where no reader asks the gateway; add a reader with `opens`", rule.name))
     }
 
-    fn check_first_person_in(&self, door: &Device) -> Option<String> {
+    fn check_door(&self, door: &Device) -> Option<String> {
+        if !door.demands.is_empty() && !self.has_reader(&door.id) {
+            return Some(format!("device {}: `demands` has no effect, because no reader asks the gateway; add one with `opens`", door.id));
+        }
         let waits_for_person = door.unlock.as_ref().is_some_and(|unlock| unlock.first_person_in.is_some());
         if !waits_for_person || self.has_reader(&door.id) {
             return None;

@@ -45,15 +45,19 @@ pub(crate) fn remove(state: &mut State, id: &Arc<str>) -> Option<Badge> {
     Some(badge)
 }
 
-/// Removes the badges of a person who is deleted. A lost card remains without its holder, so that no list brings it back.
+/// Removes the badges of a person who is deleted. A lost card remains without its holder, so that no list brings it back, and a
+/// spare card returns to the stock.
 pub(crate) fn remove_holder(state: &mut State, person: &str) {
     if let Some(declared) = state.people.get(person) {
         state.index.badges.set_person(declared, false);
     }
     let ids: Vec<Arc<str>> = state.index.badges.held.get(person).cloned().collect();
     for id in &ids {
-        if let Some(lost) = remove(state, id).filter(|badge| badge.is_lost() && badge.kind() == BadgeKind::Card) {
-            declare(state, &Badge { card: lost.card, state: lost.state, ..Badge::default() });
+        let Some(badge) = remove(state, id) else { continue };
+        if badge.is_lost() && badge.kind() == BadgeKind::Card {
+            declare(state, &Badge { card: badge.card, state: badge.state, ..Badge::default() });
+        } else if badge.spare {
+            declare(state, &Badge::in_stock(badge.card));
         }
     }
     for keypad in state.badges.keypads.values_mut() {

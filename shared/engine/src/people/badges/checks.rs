@@ -65,15 +65,24 @@ pub(crate) fn check_badges(state: &State, deploy: &[Resource]) -> Result<(), Ref
         if !is_active && lookup::of_person(state, holder).iter().any(|(own, _)| own == id) {
             continue;
         }
-        if !holders.is_active(holder) {
+        let is_in_stock = badge.spare && holder.is_empty();
+        if is_in_stock && state.badges.declared.get(id).is_some_and(|known| known.spare) {
+            continue;
+        }
+        if !is_in_stock && !holders.is_active(holder) {
             return refuse(format!("`{holder}` is not a declared, active person, and cannot get a {kind}"));
         }
         if let Some((other, number)) = holders.other(id, holder).zip(badge.number()) {
             return refuse(format!("`{other}` has the {kind} `{number}`; take it from them first, or give `{holder}` another one"));
         }
-        if let Some(hash) = badge.pin_hash.as_ref().filter(|_| badge.alone) {
+        let now = state.time_of_day();
+        let is_other_spare = |(other, _): (&Arc<str>, &Badge)| other != id && !holders.badges.contains_key(other);
+        if badge.is_lent(now) && lookup::spare_of(state, holder, now).is_some_and(is_other_spare) {
+            return refuse(format!("`{holder}` has a spare card already; take that one back first"));
+        }
+        for hash in badge.hashes().filter(|_| badge.alone) {
             let is_declared = lookup::pins(state, hash).any(|other| other != id && !holders.badges.contains_key(other));
-            if is_declared || pins.insert(hash, id).is_some() || lookup::credential(state, hash, state.time_of_day()).is_some() {
+            if is_declared || pins.insert(hash, id).is_some() || lookup::credential(state, hash, now).is_some() {
                 return refuse("this PIN cannot be used without a card; choose another one".into());
             }
         }
@@ -88,7 +97,9 @@ pub(crate) fn gives_access(state: &State, badge: &Badge) -> bool {
     let is_active = |badge: &Badge| badge.state_at(state.time_of_day()) == BadgeState::Active;
     let covers = |old: &Badge| {
         let is_as_wide = old.ends_at() >= new.ends_at() && (old.alone || !new.alone) && (new.listed || !old.listed);
-        is_active(old) && old.pin_hash == new.pin_hash && is_as_wide
+        let has_its_sites = old.sites.is_empty() || (!new.sites.is_empty() && new.sites.iter().all(|site| old.works_at(site)));
+        let has_its_pins = old.pin_hash == new.pin_hash && (new.duress_hash.is_none() || old.duress_hash == new.duress_hash);
+        is_active(old) && has_its_pins && is_as_wide && has_its_sites
     };
     is_active(&new) && !before.is_some_and(|(_, old)| covers(&old))
 }

@@ -23,6 +23,8 @@ pub struct Claim {
 pub enum Standing {
     Active,
     Suspended,
+    /// Its holder has borrowed a spare card.
+    Replaced,
     Lost,
     Expired,
     HolderInactive,
@@ -36,6 +38,7 @@ impl Standing {
         match self {
             Self::Active => None,
             Self::Suspended => Some("badge-suspended"),
+            Self::Replaced => Some("badge-replaced"),
             Self::Lost => Some("badge-lost"),
             Self::Expired => Some("badge-expired"),
             Self::HolderInactive => Some("person-inactive"),
@@ -56,12 +59,15 @@ pub fn find(state: &State, id: &str, now: Timestamp) -> Option<Claim> {
         return Some(Claim { holder: Some(lost.holder.clone()).filter(|holder| !holder.is_empty()), standing: Standing::Lost });
     }
     let mut holders: Vec<&PersonId> = listing(state, id).map(|person| &person.id).collect();
-    if let Some(badge) = declared.filter(|badge| !badge.listed && !holders.contains(&&badge.holder)) {
+    if let Some(badge) = declared.filter(|badge| !badge.listed && !badge.holder.is_empty() && !holders.contains(&&badge.holder)) {
         holders.push(&badge.holder);
     }
+    let is_card = declared.is_none_or(|badge| badge.kind() == BadgeKind::Card);
+    let is_replaced = |holder: &PersonId| is_card && spare_of(state, holder, now).is_some_and(|(spare, _)| **spare != *id);
     let claim = |holder: &PersonId| {
         let standing = match declared.filter(|badge| badge.holder == *holder).map(|badge| badge.state_at(now)) {
             _ if !is_active(state, holder) => Standing::HolderInactive,
+            None | Some(BadgeState::Active) if is_replaced(holder) => Standing::Replaced,
             None | Some(BadgeState::Active) => Standing::Active,
             Some(BadgeState::Suspended) => Standing::Suspended,
             Some(BadgeState::Lost) => Standing::Lost,
@@ -71,6 +77,19 @@ pub fn find(state: &State, id: &str, now: Timestamp) -> Option<Claim> {
     };
     let (mut free, mut held): (Vec<Claim>, Vec<Claim>) = holders.into_iter().map(claim).partition(|claim| claim.standing.is_free());
     if held.len() > 1 { Some(Claim { holder: None, standing: Standing::Conflict }) } else { held.pop().or_else(|| free.pop()) }
+}
+
+/// The spare card that the person has borrowed, with its id. It ends by the clock of each group, so also in a building that is cut off.
+pub fn spare_of<'a>(state: &'a State, person: &str, now: Timestamp) -> Option<(&'a Arc<str>, &'a Badge)> {
+    let mut held = state.index.badges.held.get(person).filter_map(|id| state.badges.declared.get_key_value(id));
+    held.find(|(_, badge)| badge.is_lent(now))
+}
+
+/// The PIN of the person, if it is active.
+pub fn active_pin<'a>(state: &'a State, person: &str, now: Timestamp) -> Option<&'a Badge> {
+    let id = BadgeKind::Pin.id(person);
+    find(state, &id, now).filter(|claim| claim.standing == Standing::Active)?;
+    state.badges.declared.get(&id).filter(|badge| badge.pin_hash.is_some())
 }
 
 /// The people who have the card with this id in their key `cards`.
