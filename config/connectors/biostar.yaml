@@ -3,7 +3,7 @@
 # Secret: user name and password of an operator. A level is the id of an access group. New cards are registered by serial number (CSN).
 kind: connector
 name: biostar
-version: 1
+version: 2
 title: Suprema BioStar 2
 parameters:
   url: { title: 'Address of the server, e.g. https://biostar.example.com' }
@@ -33,7 +33,29 @@ doors:
     def instant: fromdate | floor | . - (. - (. - 50400 | offset) | offset);
     def period: { start_datetime: (.from | . + offset | written), expiry_datetime: (.until | . + offset | written) };
     def door: { DoorCollection: { rows: [ { id: (.door | tonumber) } ] } };
+    def hex: . as $number | "0x" + ([ (4096, 256, 16, 1) | ($number / . | floor) % 16 | if . > 9 then . + 87 else . + 48 end ] | implode);
     def flag($bit): (.status | tonumber / $bit | floor) % 2 == 1;
+  # A code is the event code in hexadecimal. Its last two digits are details, such as the credential.
+  reported_as:
+    admitted: [ '0x10*', '0x12*', '0x13*', '0x15*', '0x16*', '0x1b*' ]
+    refused: [ '0x11*', '0x14*', '0x17*', '0x18*', '0x19*', '0x1a*', '0x1c*' ]
+    duress: [ '0x12*', '0x15*' ]
+    forced: [ '0x54*' ]
+    held: [ '0x55*' ]
+    tampered: [ '0x40*', '0x46*', '0x47*' ]
+    power-fault: [ '0x48*' ]
+    fire-suspected: [ '0x66*', '0x67*', '0x5f04' ]
+    burglary: [ '0x98*' ]
+    panic: [ '0xc1*' ]
+  ignored_codes:
+    mask-and-temperature: [ '0x1d*', '0x1e*' ]
+    users: [ '0x2*', '0xc0*' ]
+    states-of-devices: [ '0x3*', '0x41*', '0x42*', '0x43*', '0x44*', '0x45*', '0x49*', '0x4d*', '0xc2*' ]
+    buttons-and-relays: [ '0x4a*', '0x4b*', '0x4c*', '0x4f*', '0xc3*', '0xc4*', '0xc5*' ]
+    door-states-and-modes: [ '0x50*', '0x51*', '0x52*', '0x53*', '0x5c*', '0x5d*', '0x5e*', '0x5f*' ]
+    repeats-and-ends-of-alarms: [ '0x56*', '0x57*', '0x58*', '0x59*', '0x5a*', '0x5b*' ]
+    zones: [ '0x6*', '0x9*', '0xa*', '0xb*' ]
+    lifts: [ '0x7*' ]
   commands:
     unlock:
       steps: [ { request: { method: POST, path: /doors/open, body: door }, keep: 'ok | {}' } ]
@@ -156,7 +178,7 @@ streams:
           keep: >-
             .DoorCollection | values | { readers: ([ .rows[]? | { (.entry_device_id.id | values | tostring): { door: .id } },
               { (.exit_device_id.id | values | tostring): { door: .id, direction: "out" } } ] | add) }
-        # The high byte of a code is the kind of the event. A page continues at the last time; if all its events have that time, it grows.
+        # A page continues at the last time; if all its events have that time, it grows.
         - request:
             method: POST
             path: /events/search
@@ -165,15 +187,13 @@ streams:
                 conditions: [ { column: "datetime", operator: 3, values: [ (.cursor.from // (.since | written)), (.until | written) ] } ] } }
           searches: true
           keep: >-
-            { "16": "admitted", "18": "admitted", "19": "admitted", "21": "admitted", "22": "admitted", "17": "refused", "20": "refused",
-              "23": "refused", "24": "refused", "25": "refused", "84": "forced", "85": "held" } as $names
-            | .EventCollection | values | [ .rows[]? ]
+            .EventCollection | values | [ .rows[]? ]
             | { cursor: (if length < ($with.cursor.limit // 200) then null
                 else { from: .[-1].datetime, limit: (if .[0].datetime == .[-1].datetime then length * 2 else 200 end) } end), events: map(
-              (.event_type_id.code | tonumber / 256 | floor) as $kind | ($names[$kind | tostring] | values) as $name
+              (.event_type_id.code | tonumber | hex) as $code
               | $with.readers[.device_id.id | tostring] as $reader
-              | { door: ((.door_id[0].id)? // $reader.door), name: $name, id: "\(.device_id.id) \(.index) \(.datetime)", time: (.datetime | fromdate),
-                  data: { record: (if $kind == 24 then null else .user_id.user_id end), name: .user_id.name, direction: $reader.direction } }) }
+              | { door: ((.door_id[0].id)? // $reader.door), $code, id: "\(.device_id.id) \(.index) \(.datetime)", time: (.datetime | fromdate),
+                  data: { record: (if $code[:4] == "0x18" then null else .user_id.user_id end), name: .user_id.name, direction: $reader.direction } }) }
       returns: '{ events, cursor, more: (.cursor != null) }'
       examples:
         - with: { since: 1767225000, until: 1767225600 }
@@ -186,4 +206,4 @@ streams:
           output:
             cursor: null
             more: false
-            events: [ { door: '3', name: admitted, id: '55 6 2026-01-01T00:00:00.00Z', time: 1767225600, data: { record: '901', name: null, direction: out } } ]
+            events: [ { door: '3', code: '0x1006', id: '55 6 2026-01-01T00:00:00.00Z', time: 1767225600, data: { record: '901', name: null, direction: out } } ]

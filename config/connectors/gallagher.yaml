@@ -3,7 +3,7 @@
 # Secret: the API key of a REST client. Licences: RESTCardholders, RESTEvents, RESTStatus, RESTOverrides. A level is the id of an access group.
 kind: connector
 name: gallagher
-version: 1
+version: 2
 title: Gallagher Command Centre
 parameters:
   url: { title: 'Address of the server, e.g. https://cc.example.com:8904' }
@@ -33,6 +33,12 @@ doors:
       [ .[] | select(.authorised) | .accessGroups[]? ] as $groups
       | { name: .[0].firstName, cards: [ .[].cards[]? | select(.status.type | IN("inactive", "expired") | not) | .number ],
           levels: ($groups | map(level)), from: ($groups | map(.from) | bound(min)), until: ($groups | map(.until) | bound(max)) };
+  # A code is the type of the location, or else the English name of the event in lower case. Gallagher publishes no list of events.
+  reported_as:
+    admitted: [ moved ]
+    refused: [ denied ]
+    forced: [ forced door ]
+    held: [ door open too long ]
   commands:
     unlock:
       steps:
@@ -202,14 +208,12 @@ streams:
             query: >-
               if .start then { after: (.since | todate), source: (.doors | join(",")), top: 50, fields: "defaults,location" }
               elif .cursor | contains("deadline=") then {} else { deadline: 10 } end
-          # Gallagher publishes no ids for the two alarms, so they are recognised by their English names.
           keep: >-
             { cursor: (.updates | link), more: (.events | length >= 50), events: [ .events[]
-              | ({ moved: "admitted", denied: "refused" }[.location.type // ""]
-                 // { "forced door": "forced", "door open too long": "held" }[.type.name // "" | ascii_downcase] // empty) as $name
-              | { door: .source.id, name: $name, id, time: (.time | fromdate),
+              | ((.location.type | select(IN("moved", "denied"))) // (.type.name // "unnamed" | ascii_downcase)) as $code
+              | { door: .source.id, $code, id, time: (.time | fromdate),
                   data: { record: (.cardholder.lastName | own_id), user: .cardholder.id, name: .cardholder.name, card: .card.number,
-                          direction: (if $name == "admitted" and .location.afterLocation.outside then "out" else null end) } } ] }
+                          direction: (if $code == "moved" and .location.afterLocation.outside then "out" else null end) } } ] }
       returns: '{ events, cursor, more }'
       examples:
         - with: { doors: [ '332' ], since: 1767225000 }
@@ -228,7 +232,7 @@ streams:
             cursor: /api/events/updates?pos=61
             more: false
             events:
-              - { door: '332', name: admitted, id: '61', time: 1767225600, data: { record: '901', user: '7', name: 'Spalla-901, Ada Berg', card: null, direction: out } }
+              - { door: '332', code: moved, id: '61', time: 1767225600, data: { record: '901', user: '7', name: 'Spalla-901, Ada Berg', card: null, direction: out } }
         - with: { cursor: '/api/events/updates?pos=61' }
           exchanges: [ { request: GET /api/events/updates, response: { events: [], updates: { href: 'https://cc:8904/api/events/updates?pos=62' } } } ]
           output: { events: [], cursor: '/api/events/updates?pos=62', more: false }

@@ -3,7 +3,7 @@
 # Secret: user name and password of the device. A level is the number of one door.
 kind: connector
 name: hikvision
-version: 1
+version: 2
 title: Hikvision
 parameters:
   url: { title: 'Address of the device, e.g. https://10.0.8.20' }
@@ -31,18 +31,44 @@ doors:
     def search($position): { searchID: "spalla-\($now)", searchResultPosition: $position, maxResults: 10 };
     def of_person: search(0) + { searchID: "\(.id)-\($now)", EmployeeNoList: [ { employeeNo: .id } ] };
     def results: select(.responseStatusStrg);
-    def kind:
-      if IN(1, 2, 16, 38, 40, 43, 46, 54, 57, 60, 63, 66, 69, 72, 75, 77, 101, 153, 181) then "admitted"
-      elif IN(3, 6, 7, 8, 9, 10, 39, 41, 49, 76, 80, 102, 148, 150, 151) then "refused"
-      else { "27": "forced", "28": "held" }[tostring] end;
     def event($clock):
-      select(.major == 5) | (.minor | kind | values) as $name | (.employeeNoString // "") as $who
+      (.employeeNoString // "") as $who
       | (.cardReaderNo | tostring | IN($parameters.exit_readers | split(",")[] | trim)) as $leaves
       | (if $who == "" then .cardNo // "" | tostring | if test("^0*[1-9][0-9]{9}$") then .[-2:] else . end else $who end) as $mark
-      | { door: (.doorNo // (((.cardReaderNo // 1) + 1) / 2 | floor)), name: $name, id: "\(.time[:19]) \(.minor) \($mark)",
+      | { door: ((.doorNo | select(. > 0)) // (.cardReaderNo | select(. > 0) | (. + 1) / 2 | floor) // (if .major == 5 then 1 else "*" end)),
+          code: "\(.major)/\(.minor)", id: "\(.time[:19]) \(if .major == 5 then "" else "\(.major)/" end)\(.minor) \($mark)",
           time: (if .currentEvent then null else (.time | fromdate) - $clock.ahead end), replayed: (.currentEvent == false),
           data: { record: $who, name, card: .cardNo, direction: (if $leaves then "out" else null end),
-                  reason: { "6": "no-grant", "7": "outside-schedule", "8": "expired", "9": "unknown-badge" }[.minor | tostring] } };
+                  reason: { "5/6": "no-grant", "5/7": "outside-schedule", "5/8": "expired", "5/9": "unknown-badge" }["\(.major)/\(.minor)"] } };
+  # A code is the major and the minor type of an event, in decimal.
+  reported_as:
+    admitted: [ 5/1, 5/2, 5/16, 5/34, 5/38, 5/40, 5/43, 5/46, 5/54, 5/57, 5/60, 5/63, 5/66, 5/69, 5/72, 5/75, 5/77, 5/101, 5/105, 5/153,
+      5/156, 5/159, 5/179, 5/181, 5/190 ]
+    refused: [ 5/3, 5/4, 5/5, 5/6, 5/7, 5/8, 5/9, 5/10, 5/11, 5/12, 5/13, 5/14, 5/15, 5/36, 5/39, 5/41, 5/42, 5/44, 5/45, 5/47, 5/48, 5/49,
+      5/55, 5/56, 5/58, 5/59, 5/61, 5/62, 5/64, 5/65, 5/67, 5/68, 5/70, 5/71, 5/73, 5/74, 5/76, 5/78, 5/79, 5/80, 5/94, 5/102, 5/103, 5/104,
+      5/112, 5/113, 5/117, 5/118, 5/119, 5/120, 5/139, 5/148, 5/150, 5/151, 5/152, 5/154, 5/155, 5/157, 5/160, 5/162, 5/163, 5/164, 5/168,
+      5/169, 5/170, 5/171, 5/180, 5/195 ]
+    forced: [ 5/27, 5/135, 5/136 ]
+    held: [ 5/28 ]
+    duress: [ 1/1034 ]
+    panic: [ 1/1052 ]
+    fire-suspected: [ 1/1045, 1/1046, 1/1048, 1/1060, 5/52 ]
+    hazard: [ 1/1032 ]
+    tampered: [ 1/1024, 1/1025, 1/1026, 1/1028, 1/1030, 1/1036, 1/1039, 1/1054, 1/1058, 5/83, 5/84, 5/85, 5/86, 5/87, 5/88, 5/89, 5/90,
+      5/91 ]
+    jammed: [ 5/92, 5/93 ]
+    power-fault: [ 2/1027, 2/1029, 2/1041 ]
+  ignored_codes:
+    door-states-and-modes: [ 5/17, 5/18, 5/19, 5/20, 5/21, 5/22, 5/23, 5/24, 5/25, 5/26, 5/29, 5/30, 5/31, 5/32, 5/53, 5/81, 5/82, 5/130,
+      5/132 ]
+    steps-before-a-decision: [ 5/33, 5/35, 5/50 ]
+    calls-and-messages: [ 5/37, 5/51, 5/114, 5/115 ]
+    lift-relays: [ 5/95, 5/96, 5/97, 5/98, 5/99, 5/100 ]
+    movements-in-a-lane: [ 5/133, 5/134, 5/137, 5/138, 5/140, 5/141 ]
+    ends-of-alarms: [ 1/1027, 1/1029, 1/1031, 1/1033, 1/1040, 1/1047, 1/1049, 1/1053, 1/1055, 1/1059, 1/1061 ]
+    maintenance: [ 1/1035, 1/1037, 1/1038, 1/1050, 1/1051, 1/1088, 1/1090, 5/142, 5/172, 5/173, 5/174, 5/175, 5/176, 5/177, 5/178, 5/193 ]
+    states-of-modules: [ 2/39, 2/58, 2/59, '2/102*', '2/103*', '2/104*', '2/105*', '2/106*', '2/107*', '2/108*', 2/1101, 2/1102 ]
+    operations: [ '3/*' ]
   commands:
     unlock:
       steps:
@@ -237,7 +263,7 @@ streams:
           output:
             events: &events
               - door: 1
-                name: admitted
+                code: 5/75
                 id: 2026-01-01T07:59:00 75 17
                 time: 1767225540
                 replayed: false
@@ -255,7 +281,7 @@ streams:
             body: >-
               .clock as $clock | def shown: (. + $clock.ahead + $clock.east | todate)[:19] + $clock.zone;
               { AcsEventCond: (search(.cursor // 0)
-                + { searchID: "log-\(.until)", major: 5, minor: 0, startTime: (.since | shown), endTime: (.until | shown) }) }
+                + { searchID: "log-\(.until)", major: 0, minor: 0, startTime: (.since | shown), endTime: (.until | shown) }) }
           searches: true
           keep: '.AcsEvent | results | { found: (.InfoList // []), more: (.responseStatusStrg == "MORE") }'
       returns: '.clock as $clock | { events: [ .found[] | event($clock) ], more, cursor: (if .more then .cursor + (.found | length) else null end) }'
@@ -279,11 +305,14 @@ streams:
                   InfoList:
                     - { major: 5, minor: 9, time: '2026-01-01T07:59:00+08:00', cardNo: '4711' }
                     - { major: 5, minor: 9, time: '2026-01-01T07:59:00+08:00', cardNo: '1234567890' }
+                    - { major: 1, minor: 1034, time: '2026-01-01T07:59:00+08:00', doorNo: 0 }
           output:
             more: false
             cursor: null
             events:
-              - { door: 1, name: refused, id: '2026-01-01T07:59:00 9 4711', time: 1767225540, replayed: false,
+              - { door: 1, code: 5/9, id: '2026-01-01T07:59:00 9 4711', time: 1767225540, replayed: false,
                   data: { record: '', name: null, card: '4711', direction: null, reason: unknown-badge } }
-              - { door: 1, name: refused, id: '2026-01-01T07:59:00 9 90', time: 1767225540, replayed: false,
+              - { door: 1, code: 5/9, id: '2026-01-01T07:59:00 9 90', time: 1767225540, replayed: false,
                   data: { record: '', name: null, card: '1234567890', direction: null, reason: unknown-badge } }
+              - { door: '*', code: 1/1034, id: '2026-01-01T07:59:00 1/1034 ', time: 1767225540, replayed: false,
+                  data: { record: '', name: null, card: null, direction: null, reason: null } }

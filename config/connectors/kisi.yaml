@@ -3,7 +3,7 @@
 # Secret: the API key of a user who exists only for Spalla, and may manage the locks, users and cards. A level is the id of a group.
 kind: connector
 name: kisi
-version: 1
+version: 2
 title: Kisi
 parameters:
   url: { title: Address of the API, default: 'https://api.kisi.io' }
@@ -30,6 +30,14 @@ doors:
       { id, level: (if .role_id == "group_basic" then .applies_to_id | tostring else .role_id end), from: (.valid_from | time), until: (.valid_until | time) };
     def fitting: . as $new | [ .roles[] | select((.level | IN($new.levels[])) and .from == $new.from and .until == $new.until) ];
     def new_cards: (.cards | map(uid)) - (.held | map(.uid));
+  # A code is the action of the event. Kisi publishes no list of them.
+  reported_as:
+    admitted: [ unlock ]
+    refused: [ unlock-failed ]
+    forced: [ 'force*' ]
+    held: [ 'held*' ]
+  ignored_codes:
+    commands-of-spalla: [ own-action ]
   commands:
     unlock:
       steps: [ { request: { method: POST, path: '/locks/{door}/unlock', body: '{}' }, keep: 'select(.message == "Unlocked!") | {}' } ]
@@ -184,10 +192,10 @@ streams:
       returns: >-
         (.cursor.waits + 1) as $waits | .set
         | (if .status == "in_progress" then { id, waits: $waits } elif .cursor then { id, page: .cursor } else null end) as $next
-        | { cursor: $next, more: ($next != null), events: [ .events[]? | select(.actor_email != $parameters.account)
-            | (if .action == "unlock" then (if .success then "admitted" else "refused" end)
-               elif .action | startswith("force") then "forced" elif .action | startswith("held") then "held" else empty end) as $name
-            | { door: .object_id, name: $name, id: .uuid, time: (.created_at | fromdate),
+        | { cursor: $next, more: ($next != null), events: [ .events[]?
+            | (if .actor_email == $parameters.account then "own-action"
+               elif .action == "unlock" and (.success | not) then "unlock-failed" else .action // "unnamed" end) as $code
+            | { door: .object_id, $code, id: .uuid, time: (.created_at | fromdate),
                 data: { record: (.actor_email | own_id), user: .actor_id, name: .actor_name } } ] }
       examples:
         - with: { since: 1767225000, until: 1767225600 }
@@ -200,4 +208,4 @@ streams:
                 id: 3
                 status: finished
                 events: [ { uuid: e1, action: unlock, success: false, object_id: 7, actor_id: 5, actor_name: Ben, created_at: '2026-01-01T00:00:00Z' } ]
-          output: { cursor: null, more: false, events: [ { door: 7, name: refused, id: e1, time: 1767225600, data: { record: null, user: 5, name: Ben } } ] }
+          output: { cursor: null, more: false, events: [ { door: 7, code: unlock-failed, id: e1, time: 1767225600, data: { record: null, user: 5, name: Ben } } ] }

@@ -3,7 +3,7 @@
 # There is no login. A level is the number of one door.
 kind: connector
 name: uhppote
-version: 1
+version: 2
 title: UHPPOTE
 parameters:
   host: { title: IP address of the controller, example: 192.0.2.20 }
@@ -27,6 +27,21 @@ doors:
     def digits: . + offset | strftime("%Y%m%d%H%M%S");
     def wall: "\(.[:4])-\(.[4:6])-\(.[6:8])T\(.[8:10]):\(.[10:12]):\(.[12:14])Z" | fromdate;
     def day($later): (. + "000000" | wall + $later | . - (. - (. - 50400 | offset) | offset))? // null;
+  # A code is the result of a card, or else the reason of the event, in decimal.
+  reported_as:
+    admitted: [ granted, '1' ]
+    refused: [ denied, '5', '6', '7', '8', '9', '10', '11', '12', '13', '15', '18' ]
+    duress: [ '34' ]
+    held: [ '37' ]
+    forced: [ '38' ]
+    fire-suspected: [ '39' ]
+    tampered: [ '41' ]
+    burglary: [ '42' ]
+    panic: [ '43' ]
+  ignored_codes:
+    openings-without-a-person: [ '20', '25', '44', '45' ]
+    door-states-and-modes: [ '23', '24', '30', '31', '32', '33', '40' ]
+    states-of-the-controller: [ '0', '28', '29' ]
   commands:
     unlock:
       steps: [ { request: { method: POST, path: /40, body: '"0" + .door' }, keep: 'data | select(.[:2] == "01") | {}' } ]
@@ -130,7 +145,6 @@ streams:
           exchanges: [ &status { request: GET /20, response: { data: '0100000001010202b7c0bb00202601010000040100010000' } }, *mode ]
           output: { states: [ { door: '2', mode: normal, open: true } ] }
   # Events are read by their number. Without a position, it first goes back until one is older than `since`, or overwritten (kind ff).
-  # An event is known by its kind and result, or else by its reason.
   events:
     transport: poll
     every: PT2S
@@ -148,13 +162,14 @@ streams:
       returns: >-
         if .back then { events: [], more: true, cursor: (if .found[0].time >= .since then { at: (.at - 20), back: true } else { at } end) }
         else (.at + (.found | length)) as $at | { cursor: { $at }, more: ($at <= .last), events: [ .found[] | .time as $time | .row
-          | ({ "0101": "admitted", "0100": "refused" }[.[8:12]] // { "01": "admitted", "25": "held", "26": "forced" }[.[38:40]] // empty) as $name
-          | { door: .[13:14], $name, id: .[:40], $time,
-              data: (if $name | IN("admitted", "refused") then { card: (.[16:24] | number | tostring), direction: { "02": "out" }[.[14:16]] } else {} end) } ] } end
+          | select(.[8:10] | IN("00", "ff") | not)
+          | ({ "0101": "granted", "0100": "denied" }[.[8:12]] // (.[38:40] | number | tostring)) as $code
+          | { door: (if .[13:14] == "0" then "*" else .[13:14] end), $code, id: .[:40], $time,
+              data: (if $code | IN("granted", "denied", "1") then { card: (.[16:24] | number | tostring), direction: { "02": "out" }[.[14:16]] } else {} end) } ] } end
       examples:
         - with: { since: 1767225000 }
           exchanges: [ *status, *time, { request: POST /b0, body: '01000000', response: { data: &swipe '0100000001010202b7c0bb002026010100000401' } } ]
           output:
             cursor: { at: 2 }
             more: false
-            events: [ { door: '2', name: admitted, id: *swipe, time: 1767225595, data: { card: '12304567', direction: out } } ]
+            events: [ { door: '2', code: granted, id: *swipe, time: 1767225595, data: { card: '12304567', direction: out } } ]

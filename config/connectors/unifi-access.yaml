@@ -3,10 +3,11 @@
 # Secret: an API token that may edit visitors and locations, and view credentials and the system log. A level is the id of a door group.
 kind: connector
 name: unifi-access
-version: 1
+version: 2
 title: UniFi Access
 parameters:
   url: { title: 'Address of the console, e.g. https://10.0.0.1:12445' }
+  pin_length: { title: 'Digits of a PIN, as set in the console', default: '8' }
 authentication: { bearer: { use: token } }
 base: '{url}/api/v1/developer'
 headers: { accept: application/json }
@@ -25,6 +26,12 @@ doors:
     def visitor:
       { first_name: .name, last_name: "Spalla-\(.id)", visit_reason: "Others", start_time: .from, end_time: (.until - 1),
         resources: [ .levels[] | { id: ., type: "door_group" } ] };
+  # A code is the result of the event, or REMOTE. Whoever opens a door from afar does not pass it.
+  reported_as:
+    admitted: [ ACCESS ]
+    refused: [ BLOCKED ]
+  ignored_codes:
+    openings-without-a-person: [ REMOTE ]
   commands:
     unlock:
       steps: [ { request: { method: PUT, path: '/doors/{door}/unlock', body: '{}' }, keep: &done 'data | {}' } ]
@@ -183,13 +190,12 @@ streams:
             query: '{ page_num: (.cursor // 1), page_size: 25 }'
             body: '{ topic: "door_openings", since, until }'
           searches: true
-          # Whoever opens a door from afar does not pass it.
           keep: >-
             data | { more: (.hits | length >= 25), events: [ .hits[]?._source
-              | select(.authentication.credential_provider // "" | startswith("REMOTE") | not)
-              | ({ ACCESS: "admitted", BLOCKED: "refused" }[.event.result // ""] // empty) as $name
+              | (if .authentication.credential_provider // "" | startswith("REMOTE") then "REMOTE" else .event.result // "unnamed" end) as $code
+              | ({ ACCESS: "admitted", BLOCKED: "refused" }[$code] // $code) as $kind
               | ((.actor.id | select(length > 0)) // (.authentication | select(.credential_provider == "NFC") | .issuer) // "") as $who
-              | { door: first(.target[]? | select(.type == "door") | .id), name: $name, id: "\(.event.published) \($name) \($who)",
+              | { door: first(.target[]? | select(.type == "door") | .id), $code, id: "\(.event.published) \($kind) \($who)",
                   time: (.event.published / 1000),
                   data: ({ direction: (if any(.target[]; .id == "door_entry_method" and .display_name == "exit") then "out" else null end) }
                     + (.actor | if .id | length > 0 then { record: (.display_name | own_id), user: .id[:8], name: .display_name } else {} end)) } ] }
@@ -216,5 +222,5 @@ streams:
             more: false
             cursor: null
             events:
-              - { door: d1, name: admitted, id: 1767225600000 admitted v1, time: 1767225600, data: { direction: out, record: '901', user: v1, name: Ada Berg Spalla-901 } }
-              - { door: d1, name: refused, id: 1767225600000 refused 04A1B2C3, time: 1767225600, data: { direction: null } }
+              - { door: d1, code: ACCESS, id: 1767225600000 admitted v1, time: 1767225600, data: { direction: out, record: '901', user: v1, name: Ada Berg Spalla-901 } }
+              - { door: d1, code: BLOCKED, id: 1767225600000 refused 04A1B2C3, time: 1767225600, data: { direction: null } }

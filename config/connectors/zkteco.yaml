@@ -3,7 +3,7 @@
 # There is no login: the controller calls a gateway. A level is the number of one door.
 kind: connector
 name: zkteco
-version: 1
+version: 2
 title: ZKTeco
 parameters:
   source: { title: IP address of the controller, example: 192.0.2.20 }
@@ -42,6 +42,21 @@ doors:
     def unpacked($east): (tonumber? | select(. > 0)) as $count | ($count / 86400 | floor) as $days
       | "\(2000 + ($days / 372 | floor))-\("0\(($days % 372 / 31 | floor) + 1)"[-2:])-01 00:00" | wall + $days % 31 * 86400 + $count % 86400 | instant($east);
     def stripped: (select(.rights != []) | "DATA DELETE userauthorize Pin=\(.id)"), (select(.extra != []) | "DATA DELETE mulcarduser Pin=\(.id)");
+  # A code is the number of the event.
+  reported_as:
+    admitted: [ '0', '1', '2', '3', '14', '15', '16', '17', '18', '19', '101', '103', '203', '207', '208', '215', '216', '222' ]
+    refused: [ '21', '22', '23', '24', '25', '27', '29', '30', '33', '34', '35', '38', '39', '41', '42', '44', '45', '48', '49', '53', '63',
+      '73', '74' ]
+    duress: [ '101', '103' ]
+    forced: [ '102' ]
+    held: [ '28' ]
+    tampered: [ '100' ]
+  ignored_codes:
+    openings-without-a-person: [ '4', '5', '8', '202', '205' ]
+    door-states-and-modes: [ '6', '7', '9', '10', '11', '12', '13', '36', '37', '200', '201', '204', '209', '255' ]
+    steps-before-a-decision: [ '20', '26', '31', '32', '223' ]
+    states-of-the-controller: [ '105', '206', '214', '700' ]
+    auxiliary-inputs: [ '220', '221' ]
   commands:
     unlock:
       steps: [ { request: { method: POST, path: /commands, body: '[ "CONTROL DEVICE 010\(.door | tonumber)0105" ]' }, keep: &done '.results | arrays | {}' } ]
@@ -225,10 +240,8 @@ streams:
       steps: [ { request: { path: /events, query: '{ committed: .cursor }' }, keep: 'select(.rows) | { upload, rows, east: east, drift: drift }' } ]
       returns: >-
         . as { $east, $drift } | { cursor: .upload, more: (.upload != null), events: [ .rows[]
-          | (.event | tonumber? | if IN(0, 1, 2, 3, 14, 15, 16, 17, 18, 19, 203, 207, 208, 215, 216) then "admitted"
-             elif IN(21, 22, 23, 24, 25, 27, 29, 30, 33, 34, 35, 38, 39, 41, 49, 53, 63, 73, 74) then "refused"
-             elif . == 102 then "forced" elif . == 28 then "held" else empty end) as $name
-          | { door: .eventaddr, $name, id: "\(.time) \(.index) \(.event) \(.pin)", time: (.time | wall | instant($east) - $drift)?, replayed: true,
+          | select(.event) | { door: (if .eventaddr == "0" then "*" else .eventaddr end), code: .event,
+              id: "\(.time) \(.index) \(.event) \(.pin)", time: (.time | wall | instant($east) - $drift)?, replayed: true,
               data: ({ record: .pin, card: .cardno, direction: { "1": "out" }[.inoutstatus // ""] } | with_entries(select(.value != "0"))) } ] }
       examples:
         - exchanges:
@@ -241,7 +254,7 @@ streams:
           output:
             cursor: 4
             more: true
-            events: [ { door: '1', name: admitted, id: '2026-01-01 00:00:00 21 0 901', time: 1767225600, replayed: true, data: { record: '901', direction: out } } ]
+            events: [ { door: '1', code: '0', id: '2026-01-01 00:00:00 21 0 901', time: 1767225600, replayed: true, data: { record: '901', direction: out } } ]
         - exchanges:
             - request: GET /events
               response:
@@ -252,4 +265,4 @@ streams:
           output:
             cursor: 5
             more: true
-            events: [ { door: '1', name: forced, id: '2025-12-31 23:53:20 22 102 0', time: 1767225600, replayed: true, data: { direction: null } } ]
+            events: [ { door: '1', code: '102', id: '2025-12-31 23:53:20 22 102 0', time: 1767225600, replayed: true, data: { direction: null } } ]

@@ -2,7 +2,7 @@
 # `unlock` opens it for the time that is set there.
 kind: profile
 name: hikvision-door
-version: 1
+version: 2
 title: Door of a Hikvision controller
 capabilities:
   - id: lock
@@ -16,6 +16,13 @@ capabilities:
       refused: { title: The controller denied access }
       forced: { title: The door was forced open, alarm: true }
       held: { title: The door is open for too long, alarm: true }
+      duress: { title: A door was opened under duress, alarm: true }
+      panic: { title: Panic or hold-up, alarm: true }
+      fire-suspected: { title: One detector has triggered, alarm: true }
+      hazard: { title: 'Gas, water or another hazard', alarm: true }
+      tampered: { title: The housing was opened, alarm: true }
+      jammed: { title: The lock is jammed, alarm: true }
+      power-fault: { title: Mains power or battery has failed, alarm: true }
     commands:
       unlock: { class: opening, expiry_ms: 3000, bound: { device: { pulse_ms: 5000 } }, ack: done }
       release: { class: opening, expiry_ms: 5000, bound: { mode: { ended_by: resume } }, ack: done }

@@ -2,7 +2,7 @@
 # `unlock` opens it for the time that is set there.
 kind: profile
 name: uhppote-door
-version: 1
+version: 2
 title: Door of a UHPPOTE controller, without a bridge
 capabilities:
   - id: lock
@@ -16,6 +16,11 @@ capabilities:
       refused: { title: The system denied access }
       forced: { title: The door was forced open, alarm: true }
       held: { title: The door is open for too long, alarm: true }
+      duress: { title: A door was opened under duress, alarm: true }
+      panic: { title: Panic or hold-up, alarm: true }
+      fire-suspected: { title: One detector has triggered, alarm: true }
+      burglary: { title: Burglary, alarm: true }
+      tampered: { title: The housing was opened, alarm: true }
     commands:
       unlock: { class: opening, expiry_ms: 3000, bound: { device: { pulse_ms: 5000 } }, ack: done }
       release: { class: opening, expiry_ms: 5000, bound: { mode: { ended_by: resume } }, ack: done }

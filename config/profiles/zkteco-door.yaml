@@ -2,7 +2,7 @@
 # `unlock` opens it for five seconds.
 kind: profile
 name: zkteco-door
-version: 1
+version: 2
 title: Door of a ZKTeco controller
 capabilities:
   - id: lock
@@ -16,6 +16,8 @@ capabilities:
       refused: { title: The system denied access }
       forced: { title: The door was forced open, alarm: true }
       held: { title: The door is open for too long, alarm: true }
+      duress: { title: A door was opened under duress, alarm: true }
+      tampered: { title: The housing was opened, alarm: true }
     commands:
       unlock: { class: opening, expiry_ms: 3000, bound: { device: { pulse_ms: 5000 } }, ack: done }
       resume: { class: securing, ack: done }

@@ -32,7 +32,7 @@ pub mod zkteco;
 pub use commands::{Command, Delivery, Link, NotSent, Outgoing};
 pub use driver::Driver;
 pub use reports::{
-    Ack, Acknowledged, Answer, ConnectionId, Decision, DeclaredDevice, Event, Gateway, Reading, Reception, Transmission, Trouble,
+    Ack, Acknowledged, Answer, Code, ConnectionId, Decision, DeclaredDevice, Event, Gateway, Reading, Reception, Transmission, Trouble,
 };
 pub use secret::{DeviceSecret, Installation};
 

@@ -7,12 +7,12 @@
 //! ```
 
 use crate::assignment::Assigned;
-use crate::reports::{Ack, Acknowledged, Answer, ConnectionId, Event, Gateway, Reading, Transmission, Trouble};
+use crate::reports::{Ack, Acknowledged, Answer, Code, ConnectionId, Event, Gateway, Reading, Transmission, Trouble};
 use parking_lot::Mutex;
 use spalla_shared::device::{AckStatus, Profile};
 use spalla_shared::id::DeviceId;
 use spalla_shared::value::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
@@ -39,6 +39,8 @@ pub(crate) struct Reporter {
     trouble: Option<Trouble>,
     /// Whether each input was on when it was read last.
     inputs: BTreeMap<Arc<str>, bool>,
+    /// The codes of states that are on in this connection.
+    flags: BTreeSet<String>,
     event_tx: mpsc::Sender<Report>,
     alarm_tx: mpsc::Sender<Report>,
     reading_tx: mpsc::Sender<Report>,
@@ -76,7 +78,8 @@ impl Reporter {
         task.spawn(async move {
             tokio::join!(sender.send_events(events, false), sender.send_events(alarms, true), sender.send_readings(readings));
         });
-        Self { id, profile, shared, connection: None, trouble: None, inputs: BTreeMap::new(), event_tx, alarm_tx, reading_tx, task }
+        let (inputs, flags) = (BTreeMap::new(), BTreeSet::new());
+        Self { id, profile, shared, connection: None, trouble: None, inputs, flags, event_tx, alarm_tx, reading_tx, task }
     }
 
     pub fn connect(&mut self) {
@@ -91,7 +94,9 @@ impl Reporter {
     pub fn disconnect(&mut self, trouble: Option<Trouble>) {
         if let Some((connection, _)) = self.connection.take() {
             self.shared.readings.lock().clear();
-            self.inputs.retain(|event, _| self.profile.is_alarm(event));
+            // An alarm is a state: it is raised again if it is on after the reconnection.
+            self.inputs.clear();
+            self.flags.clear();
             self.shared.gateway.disconnected(&self.id, connection);
         }
         self.set_trouble(trouble);
@@ -127,6 +132,27 @@ impl Reporter {
         let was_on = self.inputs.insert(event.into(), is_on).unwrap_or_else(|| !self.profile.is_alarm(event));
         if is_on && !was_on {
             self.event(event, Value::empty_object(), since);
+        }
+    }
+
+    /// The events and properties that a code stands for at this device.
+    pub fn interpret(&self, code: Code<'_>) -> Vec<Arc<str>> {
+        self.shared.gateway.interpret(&self.id, code).names
+    }
+
+    /// Reports the events that a code stands for.
+    pub fn code(&mut self, code: Code<'_>, since: Option<Instant>) {
+        for name in self.interpret(code) {
+            self.event(&name, Value::empty_object(), since);
+        }
+    }
+
+    /// Reports the code of a state when that turns on, or is on when it is first read.
+    pub fn flag(&mut self, code: Code<'_>, is_on: bool, since: Option<Instant>) {
+        if !is_on {
+            self.flags.remove(code.text);
+        } else if self.flags.insert(code.text.into()) {
+            self.code(code, since);
         }
     }
 

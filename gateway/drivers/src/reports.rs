@@ -2,6 +2,7 @@
 
 use crate::secret::DeviceSecret;
 use async_trait::async_trait;
+use spalla_shared::device::codes::Meaning;
 use spalla_shared::device::wiring::{Host, Owner};
 use spalla_shared::device::{AckStatus, Profile};
 use spalla_shared::id::DeviceId;
@@ -33,6 +34,17 @@ pub trait Gateway: Send + Sync + 'static {
     /// The addresses of a host that this gateway may connect to.
     async fn resolve(&self, host: &Host) -> Result<Vec<SocketAddr>, String>;
 
+    /// A client for HTTPS that trusts only the certificate with this fingerprint, in lower-case hexadecimal digits.
+    fn pinned_client(&self, _sha256: &str) -> Option<reqwest::ClientBuilder> {
+        None
+    }
+
+    /// What a code means at this device, whose `treat_as` outranks the driver. Pass every code through here: one that remains unknown is
+    /// counted, and shown on the page of the device.
+    fn interpret(&self, _device: &DeviceId, code: Code<'_>) -> Meaning {
+        code.listed
+    }
+
     /// The decisions about presented credentials from now on, at all readers.
     fn decisions(&self) -> broadcast::Receiver<Decision>;
 
@@ -58,7 +70,8 @@ pub trait Gateway: Send + Sync + 'static {
     /// transmission reports. After [`Answer::TryAgain`], report no more of it.
     fn receive<'a>(&self, transmission: Transmission<'a>) -> Reception<'a>;
 
-    /// Something has happened at the device. Returns after the commit, if anything depends on the event. `name`: an event of its profile.
+    /// Something has happened at the device. Returns after the commit, if anything depends on the event. `name`: an event of its profile,
+    /// or what [`Self::interpret`] has returned.
     async fn event(&self, device: &DeviceId, name: &str, event: Event, reception: &Reception<'_>) -> Answer;
 
     /// The value of a property. Returns after the commit, if anything depends on the property.
@@ -77,6 +90,27 @@ pub trait Gateway: Send + Sync + 'static {
 pub struct DeclaredDevice {
     pub device: Device,
     pub profile: Arc<Profile>,
+}
+
+/// A code or a topic, in the terms of the other party.
+#[derive(Clone, Debug)]
+pub struct Code<'a> {
+    /// Operators read it, so it must have no card number and no name.
+    pub text: &'a str,
+    /// Of a report that may be read again, so that it is counted once.
+    pub id: Option<&'a str>,
+    /// What the driver, the profile or the connector makes of it.
+    pub listed: Meaning,
+}
+
+impl<'a> Code<'a> {
+    pub fn new(text: &'a str, listed: Meaning) -> Self {
+        Self { text, id: None, listed }
+    }
+
+    pub fn unknown(text: &'a str) -> Self {
+        Self::new(text, Meaning::default())
+    }
 }
 
 #[derive(Clone, Debug)]

@@ -20,4 +20,6 @@ pub use plans::{ready_plan, ready_plan_text, ready_plans};
 #[cfg(test)]
 mod access_system_tests;
 #[cfg(test)]
+mod catalogue_tests;
+#[cfg(test)]
 mod tests;

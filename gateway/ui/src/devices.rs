@@ -3,7 +3,7 @@
 use super::client::Client;
 use super::door_modes::DoorModes;
 use super::form_responses::At;
-use super::{PageError, Ui, device_activity, device_editor, device_move, device_parameters, device_secret, segment};
+use super::{PageError, Ui, device_activity, device_codes, device_editor, device_move, device_parameters, device_secret, segment};
 use axum::Router;
 use axum::extract::{Form, Path, Query};
 use axum::response::{IntoResponse, Redirect, Response};
@@ -34,6 +34,7 @@ pub fn routes() -> Router<Ui> {
         .route("/devices/proposals/{site}/{name}", post(admit))
         .merge(device_activity::routes())
         .merge(device_editor::routes())
+        .merge(device_codes::routes())
         .merge(device_secret::routes())
 }
 

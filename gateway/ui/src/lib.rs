@@ -27,6 +27,7 @@ mod csv_file;
 mod deletion;
 mod desk_equipment;
 mod device_activity;
+mod device_codes;
 mod device_editor;
 mod device_move;
 mod device_parameters;

@@ -2,6 +2,7 @@
 //! records of people. All consist of [`Sequence`]s.
 
 use super::{AccessCapabilities, Connector, RequestTemplate};
+use crate::device::codes::{CodeTable, Meaning};
 use crate::value::Value;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -23,6 +24,12 @@ pub struct DoorsSection {
     /// Expression over the body of each response: the code of the error that it reports, or null.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refusal: Option<Arc<str>>,
+    /// The `code` of an event, by the event of the profile that it stands for.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub reported_as: CodeTable,
+    /// The codes that have no effect, by the reason.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub ignored_codes: CodeTable,
     /// By the name in the profile. Input: `door`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub commands: BTreeMap<Arc<str>, Sequence>,
@@ -111,6 +118,12 @@ pub struct SequenceExample {
     /// A part of the text with which the sequence fails.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<Arc<str>>,
+}
+
+impl DoorsSection {
+    pub fn meaning(&self, code: &str) -> Meaning {
+        Meaning::find(&self.reported_as, &self.ignored_codes, code)
+    }
 }
 
 impl Step {

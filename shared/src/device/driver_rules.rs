@@ -1,7 +1,7 @@
 //! Checks that the key `driver` of a profile provides what its capabilities promise, and that the device ends each opening by itself.
 
 use super::convention::BoundedBy;
-use super::driver_spec::{DriverSpec, Protocol, RegisterRead, RegisterWrite, Table};
+use super::driver_spec::{DriverSpec, Protocol, RegisterRead, RegisterWrite, Setpoint, Table};
 use super::event_admission::{ADMITTED, EXIT_REQUESTED, PRESENTED};
 use super::profile::{Bound, CommandClass, CommandSpec, Profile, ProfileError};
 use super::wiring::is_standard_parameter;
@@ -32,6 +32,8 @@ pub(super) fn check(profile: &Profile) -> Vec<ProfileError> {
         ("reads", !is_modbus && !driver.reads.is_empty()),
         ("writes", !is_modbus && !driver.writes.is_empty()),
         ("reported_as", !matches!(driver.protocol, Protocol::Onvif | Protocol::Sia) && !driver.reported_as.is_empty()),
+        ("ignored_codes", !matches!(driver.protocol, Protocol::Onvif | Protocol::Sia) && !driver.ignored_codes.is_empty()),
+        ("bounded_by", driver.protocol != Protocol::Osdp && driver.bounded_by.is_some()),
     ];
     for (key, _) in misplaced.into_iter().filter(|(_, is_misplaced)| *is_misplaced) {
         found.push(problem(format!("/{key}"), format!("the protocol `{}` has no such key", driver.protocol.as_str()), "remove it"));
@@ -162,8 +164,12 @@ fn check_write(profile: &Profile, name: &str, write: &RegisterWrite) -> Option<(
     };
     Some(if !matches!(write.table, Table::Coil | Table::Holding) {
         ("inputs cannot be written", "use `table: coil` or `table: holding`")
-    } else if write.value.is_some() == write.timer_unit_ms.is_some() {
-        ("it is not clear what to write", "give either `value` or `timer_unit_ms`")
+    } else if [write.value.is_some(), write.timer_unit_ms.is_some(), write.setpoint.is_some()].iter().filter(|is_given| **is_given).count()
+        != 1
+    {
+        ("it is not clear what to write", "give either `value` or `timer_unit_ms` or `setpoint`")
+    } else if let Some(setpoint) = &write.setpoint {
+        return check_setpoint(setpoint, write.table, spec.class);
     } else if write.table == Table::Coil && (write.value > Some(1) || write.write_multiple) {
         ("a coil is a single bit", "use `value: 0` or `value: 1`, without `write_multiple`")
     } else if write.timer_unit_ms.is_some_and(|unit| spec.pulse_in(unit).is_none_or(|count| count > 0x7fff)) {
@@ -174,6 +180,19 @@ fn check_write(profile: &Profile, name: &str, write: &RegisterWrite) -> Option<(
             "use `bound: {device: …}` and write to a timer with `timer_unit_ms`, or name the pulse setting of the device in \
              `bounded_by: {setting: NAME}`; only the modes `released` and `unlocked` may hold a relay",
         )
+    } else {
+        return None;
+    })
+}
+
+fn check_setpoint(setpoint: &Setpoint, table: Table, class: CommandClass) -> Option<(&'static str, &'static str)> {
+    let fits = |value| setpoint.words(value).is_some();
+    Some(if table != Table::Holding || class != CommandClass::Neutral {
+        ("a setpoint is a number, and neither opens nor secures", "use `table: holding`, and a command with `class: neutral`")
+    } else if setpoint.width() > 1 && setpoint.word_order.is_none() {
+        ("devices differ in the order of the registers of one number", "add `word_order: high-first` or `low-first`")
+    } else if setpoint.lowest > setpoint.highest || !fits(setpoint.lowest) || !fits(setpoint.highest) {
+        ("the register cannot hold the range from `lowest` to `highest`", "correct the range, `scale` or `data_type`")
     } else {
         return None;
     })

@@ -1,6 +1,8 @@
 //! The key `driver` of a profile: the protocol of a device that does not speak MQTT, and what its registers, topics or codes mean.
 
+use super::codes::{CodeTable, EXIT, Meaning};
 use super::convention::{BoundedBy, Parameter};
+use super::event_admission::ADMITTED;
 use crate::value::Value;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -24,7 +26,13 @@ pub struct DriverSpec {
     pub writes: BTreeMap<Arc<str>, RegisterWrite>,
     /// ONVIF topics or SIA codes, by event or property. `*` at the end stands for any rest.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub reported_as: BTreeMap<Arc<str>, Vec<Arc<str>>>,
+    pub reported_as: CodeTable,
+    /// Those that have no effect, by the reason.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub ignored_codes: CodeTable,
+    /// OSDP: what ends an opening if the output has no timer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub bounded_by: Option<BoundedBy>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -78,12 +86,32 @@ pub struct RegisterWrite {
     /// Instead of `value`: the register is a timer, and gets the command's `pulse_ms` in this unit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub timer_unit_ms: Option<u64>,
+    /// Instead of `value`: the register gets the argument of the command.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub setpoint: Option<Setpoint>,
     /// For an opening with `value`: the setting of the device that ends it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bounded_by: Option<BoundedBy>,
     /// Function 16 instead of 6, for devices that have no other.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub write_multiple: bool,
+}
+
+/// A register that gets the argument `value` of a command.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Setpoint {
+    /// Of the argument, included.
+    pub lowest: f64,
+    pub highest: f64,
+    /// Default: `uint16`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub data_type: Option<DataType>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub word_order: Option<WordOrder>,
+    /// As for reading: the argument is the content of the register times this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scale: Option<f64>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -115,15 +143,15 @@ pub enum WordOrder {
 }
 
 impl DriverSpec {
-    /// The events and properties that a topic or a code stands for. A lone `*` takes only what nothing else does.
-    pub fn names_of(&self, reported: &str) -> Vec<&Arc<str>> {
-        let matching = |matches: &dyn Fn(&str) -> bool| -> Vec<_> {
-            self.reported_as.iter().filter(|(_, all)| all.iter().any(|pattern| matches(pattern))).map(|(name, _)| name).collect()
-        };
-        let named = matching(&|pattern| {
-            pattern.strip_suffix('*').map_or(pattern == reported, |beginning| !beginning.is_empty() && reported.starts_with(beginning))
-        });
-        if named.is_empty() { matching(&|pattern| pattern == "*") } else { named }
+    /// What a topic or a code stands for.
+    pub fn meaning(&self, code: &str) -> Meaning {
+        match (self.protocol, code) {
+            // Check-out, and the end of overtime. Whoever takes a break may stay in the building.
+            (Protocol::Zkteco, "1" | "5") => Meaning::of(EXIT),
+            // In doubt, a person is on the roll call. 255: no key for a state was pressed.
+            (Protocol::Zkteco, _) => Meaning { is_known: matches!(code, "0" | "2" | "3" | "4" | "255"), ..Meaning::of(ADMITTED) },
+            _ => Meaning::find(&self.reported_as, &self.ignored_codes, code),
+        }
     }
 }
 
@@ -145,14 +173,21 @@ impl Table {
     }
 }
 
+impl DataType {
+    /// The number of registers.
+    pub fn width(self) -> u16 {
+        match self {
+            Self::Uint16 | Self::Int16 => 1,
+            Self::Uint32 | Self::Int32 | Self::Float32 => 2,
+            Self::Int64 | Self::Float64 => 4,
+        }
+    }
+}
+
 impl RegisterRead {
     /// The number of registers or bits.
     pub fn width(&self) -> u16 {
-        match self.data_type {
-            None | Some(DataType::Uint16 | DataType::Int16) => 1,
-            Some(DataType::Uint32 | DataType::Int32 | DataType::Float32) => 2,
-            Some(DataType::Int64 | DataType::Float64) => 4,
-        }
+        self.data_type.map_or(1, DataType::width)
     }
 
     /// Whether the value is on or off, and not a number.

@@ -2,6 +2,7 @@
 //! `discovery` creates profiles from the announcements of Home Assistant discovery. `driver_spec` and `wiring` describe
 //! devices that do not speak MQTT.
 
+pub mod codes;
 pub mod convention;
 pub mod discovery;
 mod driver_rules;
@@ -18,6 +19,7 @@ mod parameter_choices;
 mod payload;
 mod profile;
 mod safety_rules;
+mod setpoint;
 pub mod wiring;
 
 pub use event_admission::{ADMITTED, EXIT_REQUESTED, EventRejection, PASSED, PRESENTED, check_event};

@@ -1,7 +1,7 @@
 //! Where a device with a driver is connected: its parameters, read and checked. Deploys and drivers use the same reading.
 
 use super::convention::{Parameter, Parameters};
-use super::driver_spec::{DriverSpec, Protocol, RegisterRead, Table};
+use super::driver_spec::{DriverSpec, Protocol, RegisterRead, Setpoint, Table};
 use super::event_admission::{EXIT_REQUESTED, PRESENTED};
 use super::profile::{CommandClass, Profile};
 use crate::id::NodeId;
@@ -28,15 +28,17 @@ const OSDP: [Standard; 9] = [
     ("input", "Number of the input", Some("0")),
     GATEWAY,
 ];
-const MODBUS: [Standard; 6] = [
+const MODBUS: [Standard; 7] = [
     PORT,
     ("address", "Address on the bus", Some("1")),
     BAUD,
     ("format", "Data bits, parity and stop bits", Some("8N1")),
     ("framing", "Framing", Some("auto")),
+    ("response_ms", "Milliseconds to wait for an answer", Some("500")),
     GATEWAY,
 ];
-const ONVIF: [Standard; 2] = [("host", "Address of the camera", None), GATEWAY];
+const ONVIF: [Standard; 3] =
+    [("host", "Address of the camera", None), ("certificate_sha256", "Fingerprint of its certificate", Some("none")), GATEWAY];
 const SIA: [Standard; 4] = [
     ("account", "Account number", None),
     ("source", "IP address of the panel", None),
@@ -53,7 +55,7 @@ const SERIAL_PORTS: [&str; 4] = ["/dev/tty", "/dev/serial", "/dev/rs485", "/dev/
 pub enum Wiring {
     Osdp(BusPlace, OsdpWiring),
     Modbus(BusPlace, ModbusWiring),
-    Onvif(Host, Owner),
+    Onvif(OnvifWiring, Owner),
     Sia(SiaWiring),
     Zkteco { serial: String, source: IpAddr },
 }
@@ -137,6 +139,16 @@ pub struct Input {
 pub struct ModbusWiring {
     pub points: Vec<Point>,
     pub writes: BTreeMap<Arc<str>, Write>,
+    /// How long the device may take to begin its response.
+    pub response_ms: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OnvifWiring {
+    pub host: Host,
+    pub is_https: bool,
+    /// Of the only certificate that is trusted, in lower case. `None`: the authorities of the machine decide.
+    pub certificate_sha256: Option<String>,
 }
 
 /// A value that is read, with the offset added to its register.
@@ -147,12 +159,14 @@ pub struct Point {
     pub is_inverted: bool,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Write {
     pub table: Table,
     pub register: u16,
     /// As on the wire.
     pub word: u16,
+    /// Instead of `word`.
+    pub setpoint: Option<Setpoint>,
     pub is_multiple: bool,
 }
 
@@ -213,10 +227,7 @@ impl Wiring {
         Ok(Some(match driver.protocol {
             Protocol::Osdp => Self::Osdp(values.place(Protocol::Osdp)?, values.osdp()?),
             Protocol::Modbus => Self::Modbus(values.place(Protocol::Modbus)?, values.modbus(profile, driver)?),
-            Protocol::Onvif => {
-                let read = |text: &str| Host::read(text).or_else(|| Host::read(&format!("{text}:80")));
-                Self::Onvif(values.read("host", "an address such as 10.0.4.30 or 10.0.4.30:8000", read)?, values.owner(Owner::Leader)?)
-            }
+            Protocol::Onvif => Self::Onvif(values.onvif()?, values.owner(Owner::Leader)?),
             Protocol::Sia => Self::Sia(values.sia()?),
             Protocol::Zkteco => {
                 let read = |text: &str| text.bytes().all(|letter| letter.is_ascii_alphanumeric()).then(|| text.to_owned());
@@ -275,7 +286,8 @@ impl BusPlace {
 
 impl Write {
     fn has_target_of(&self, other: &Self) -> bool {
-        (self.table, self.register) == (other.table, other.register)
+        let end = |write: &Self| u32::from(write.register) + u32::from(write.setpoint.map_or(1, |setpoint| setpoint.width()));
+        self.table == other.table && u32::from(self.register) < end(other) && u32::from(other.register) < end(self)
     }
 }
 
@@ -372,8 +384,8 @@ impl Values {
         let (format, has_tcp_framing, addresses) = if protocol == Protocol::Modbus {
             let format = self.choice("format", &[("8N1", NoParity), ("8E1", EvenParity), ("8O1", OddParity), ("8N2", TwoStopBits)])?;
             let is_tcp = self.choice("framing", &[("auto", is_network), ("rtu", false)])?;
-            // 0 is the broadcast, also behind a converter.
-            (format, is_tcp, 1..=255)
+            // In RTU, 0 is the broadcast. Behind a converter nothing answers at 0, so such a device never gets a command.
+            (format, is_tcp, u8::from(!is_tcp)..=255)
         } else {
             (NoParity, false, 0..=126)
         };
@@ -412,9 +424,11 @@ impl Values {
         let mut writes = BTreeMap::new();
         for (name, write) in &driver.writes {
             // On some modules, coil 255 stands for all relays.
-            let offsets = 0..=(u16::MAX - write.register).min(254);
+            let width = write.setpoint.map_or(1, |setpoint| setpoint.width());
+            let offsets = 0..=(u16::MAX - write.register).saturating_sub(width - 1).min(254);
             let offset = write.offset_by.as_ref().map_or(Ok(0), |parameter| self.number(parameter, offsets))?;
             let word = match (write.timer_unit_ms, write.table) {
+                _ if write.setpoint.is_some() => Some(0),
                 (Some(unit), _) => profile.command(name).and_then(|spec| spec.pulse_in(unit)),
                 (None, Table::Coil) => write.value.map(|value| if value == 0 { 0 } else { 0xff00 }),
                 (None, _) => write.value,
@@ -422,17 +436,42 @@ impl Values {
             let word = word.ok_or_else(|| format!("the profile has no value for the command `{name}`"))?;
             writes.insert(
                 name.clone(),
-                Write { table: write.table, register: write.register + offset, word, is_multiple: write.write_multiple },
+                Write {
+                    table: write.table,
+                    register: write.register + offset,
+                    word,
+                    setpoint: write.setpoint,
+                    is_multiple: write.write_multiple,
+                },
             );
         }
         let opens = |name: &str| profile.command(name).is_some_and(|spec| spec.class == CommandClass::Opening);
         for (opening, opens_with) in writes.iter().filter(|(name, _)| opens(name)) {
-            let is_same = |write: &Write| write.has_target_of(opens_with) && write.word == opens_with.word;
+            let is_same = |write: &Write| write.has_target_of(opens_with) && (write.setpoint.is_some() || write.word == opens_with.word);
             if let Some((name, _)) = writes.iter().find(|(name, write)| !opens(name) && is_same(write)) {
                 return Err(format!("`{name}` writes the same as `{opening}`, so it can open; write what closes"));
             }
         }
-        Ok(ModbusWiring { points, writes })
+        Ok(ModbusWiring { points, writes, response_ms: self.number("response_ms", 50..=4_000)? })
+    }
+
+    fn onvif(&self) -> Result<OnvifWiring, String> {
+        let (host, is_https) = self.read("host", "an address such as 10.0.4.30, 10.0.4.30:8000 or https://10.0.4.30", |text| {
+            let secure = text.strip_prefix("https://");
+            let address = secure.or(text.strip_prefix("http://")).unwrap_or(text).trim_end_matches('/');
+            let port = if secure.is_some() { 443 } else { 80 };
+            Some((Host::read(address).or_else(|| Host::read(&format!("{address}:{port}")))?, secure.is_some()))
+        })?;
+        let certificate_sha256 =
+            self.read("certificate_sha256", "`none`, or the 64 hexadecimal digits of a SHA-256 fingerprint", |text| {
+                let digits = text.replace([':', ' '], "").to_ascii_lowercase();
+                let is_fingerprint = digits.len() == 64 && digits.bytes().all(|digit| digit.is_ascii_hexdigit());
+                if text == "none" { Some(None) } else { is_fingerprint.then_some(Some(digits)) }
+            })?;
+        if certificate_sha256.is_some() && !is_https {
+            return Err("the parameter `certificate_sha256` has no effect without HTTPS; begin `host` with https://".into());
+        }
+        Ok(OnvifWiring { host, is_https, certificate_sha256 })
     }
 
     fn source(&self) -> Result<IpAddr, String> {

@@ -84,6 +84,9 @@ pub struct Device {
     /// For a reader: it always demands card and PIN. Older than `demands`, which holds at all readers of a door.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub requires_pin: bool,
+    /// By a code or topic that the device reports: one of [`Profile::treatments`]. It outranks the table of its profile or connector.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub treat_as: BTreeMap<Arc<str>, Arc<str>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -148,7 +151,28 @@ impl Device {
             demands: Demands::default(),
             longer_opening_for: None,
             requires_pin: false,
+            treat_as: BTreeMap::new(),
         }
+    }
+
+    pub fn check_treatments(&self, profile: &Profile) -> Result<(), String> {
+        const CODES_MAX: usize = 256;
+        const CODE_LEN_MAX: usize = 256;
+        if self.treat_as.len() > CODES_MAX {
+            return Err(format!("`treat_as` has more than {CODES_MAX} codes; list them in a profile or connector of your own"));
+        }
+        let offered = profile.treatments(self.opens.is_some());
+        for (code, name) in &self.treat_as {
+            if code.is_empty() || code.chars().count() > CODE_LEN_MAX || code.contains('*') {
+                return Err(format!(
+                    "a code under `treat_as` has 1 to {CODE_LEN_MAX} characters and no `*`; write it as the device reports it"
+                ));
+            }
+            if !offered.contains(&&**name) {
+                return Err(format!("the code `{code}` cannot be treated as `{name}`; use one of: {}", offered.join(", ")));
+            }
+        }
+        Ok(())
     }
 
     /// For a door of another access control system: the name of the connection, and the id of the door there.

@@ -7,6 +7,7 @@ mod buildings;
 mod concurrent_edits;
 mod control_plane;
 mod desk;
+mod device_codes;
 mod doors;
 mod emergencies;
 mod fire_readiness;

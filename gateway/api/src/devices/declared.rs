@@ -133,6 +133,12 @@ pub struct DeviceDetails {
     /// Topic filters, for the configuration of the device.
     pub publishes: Vec<String>,
     pub subscribes: Vec<String>,
+    /// By a code or topic that the device reports: one of `treatments`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub treat_as: BTreeMap<String, String>,
+    /// Events of its profile, `exit` and `nothing`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub treatments: Vec<String>,
     pub telemetry: Option<DeviceView>,
     pub reported_by: Option<NodeId>,
 }

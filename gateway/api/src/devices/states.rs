@@ -37,6 +37,17 @@ pub struct DeviceView {
     /// By how much the time in its newest message with one was ahead of the reception. Negative if it was behind.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub clock_offset_ms: Option<i64>,
+    /// The codes and topics without a meaning that it has reported since this gateway started, the newest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unmapped: Vec<UnmappedCode>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct UnmappedCode {
+    /// As `treat_as` of the device takes it.
+    pub code: String,
+    pub count: u64,
+    pub last_at: crate::Time,
 }
 
 /// Why a driver cannot work with a device.

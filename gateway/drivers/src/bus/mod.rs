@@ -98,7 +98,7 @@ impl<S: Station> Link for BusDriver<S> {
         S::PROTOCOL.as_str()
     }
 
-    /// These commands have no arguments, and the deploy has checked that each can be encoded.
+    /// The deploy has checked that each command can be encoded. The station refuses a wrong argument of a setpoint, before it writes.
     fn prepare<'a>(&'a self, device: &'a DeviceId, command: Command<'a>) -> Result<Box<dyn Outgoing + 'a>, Problem> {
         Ok(Box::new(BusCommand { routes: &self.routes, device, command }))
     }
@@ -113,7 +113,8 @@ struct BusCommand<'a> {
 #[async_trait]
 impl Outgoing for BusCommand<'_> {
     async fn deliver(&self, deadline: Instant) -> Delivery {
-        let (request, delivery) = Request::new(self.device, self.command.id, self.command.name, deadline);
+        let (mut request, delivery) = Request::new(self.device, self.command.id, self.command.name, deadline);
+        request.args = self.command.args.clone();
         let queued = self.routes.lock().get(self.device).cloned().map(|line| line.try_send(request).is_ok());
         match queued {
             Some(true) => delivery.await,

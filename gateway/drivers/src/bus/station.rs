@@ -7,6 +7,7 @@ use crate::reports::{Decision, Gateway, Trouble};
 use spalla_shared::device::driver_spec::Protocol;
 use spalla_shared::device::wiring::BusPlace;
 use spalla_shared::id::DeviceId;
+use spalla_shared::value::Value;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::sync::oneshot;
@@ -43,6 +44,7 @@ pub(crate) struct Request {
     pub device: DeviceId,
     pub id: String,
     pub name: String,
+    pub args: Value,
     pub queued_at: Instant,
     pub deadline: Instant,
     /// Set by whoever comes first: the line, which then writes, or the caller, who then reports that nothing was written.
@@ -55,7 +57,8 @@ impl Request {
     pub fn new(device: &DeviceId, id: &str, name: &str, deadline: Instant) -> (Self, impl Future<Output = Delivery> + use<>) {
         let ((delivery_tx, delivery_rx), is_taken) = (oneshot::channel(), Arc::new(AtomicBool::new(false)));
         let (device, id, name) = (device.clone(), id.into(), name.into());
-        let request = Self { device, id, name, queued_at: Instant::now(), deadline, is_taken: is_taken.clone(), delivery_tx };
+        let request =
+            Self { device, id, name, args: Value::Null, queued_at: Instant::now(), deadline, is_taken: is_taken.clone(), delivery_tx };
         let delivery = async move {
             let reason = match tokio::time::timeout_at(deadline, delivery_rx).await {
                 Ok(Ok(delivery)) => return delivery,

@@ -3,6 +3,7 @@
 use crate::crc::crc16;
 use spalla_shared::device::driver_spec::Table;
 use spalla_shared::device::wiring::Write;
+use spalla_shared::value::Value;
 
 pub(super) struct Query {
     pub request: Vec<u8>,
@@ -42,13 +43,18 @@ impl Query {
         Self { request: fields(function, first, count), head: vec![function, len as u8], data_len: len.into() }
     }
 
-    pub fn write(write: &Write) -> Self {
-        if write.is_multiple {
-            let head = fields(16, write.register, 1);
-            return Self { request: [&head[..], &[2], &write.word.to_be_bytes()].concat(), head, data_len: 0 };
+    /// Fails if the arguments do not fit a setpoint.
+    pub fn write(write: &Write, args: &Value) -> Result<Self, String> {
+        let words = write.setpoint.map_or_else(|| Ok(vec![write.word]), |setpoint| setpoint.words_for(args))?;
+        if let [word] = words[..]
+            && !write.is_multiple
+        {
+            let request = fields(if write.table == Table::Coil { 5 } else { 6 }, write.register, word);
+            return Ok(Self { head: request.clone(), request, data_len: 0 });
         }
-        let request = fields(if write.table == Table::Coil { 5 } else { 6 }, write.register, write.word);
-        Self { head: request.clone(), request, data_len: 0 }
+        let head = fields(16, write.register, words.len() as u16);
+        let data: Vec<u8> = words.iter().flat_map(|word| word.to_be_bytes()).collect();
+        Ok(Self { request: [&head[..], &[data.len() as u8], &data].concat(), head, data_len: 0 })
     }
 
     /// The data of the response, or the code of its exception. `None`: it has not arrived.
@@ -77,9 +83,20 @@ mod tests {
 
     #[test]
     fn a_pulse_is_the_frame_of_the_waveshare_manual() {
-        let pulse = Query::write(&Write { table: Table::Coil, register: 512, word: 7, is_multiple: false });
+        let write = Write { table: Table::Coil, register: 512, word: 7, setpoint: None, is_multiple: false };
+        let pulse = Query::write(&write, &Value::Null).unwrap();
         assert_eq!(hex::encode(RTU.wrap(&pulse.request)), "0105020000078db0");
         assert_eq!(pulse.find_response(RTU, &[0x01, 0x85, 0x03, 0x02, 0x91]), Some(Err(3)));
+    }
+
+    #[test]
+    fn a_setpoint_of_two_registers_is_one_request() {
+        let setpoint = serde_json::from_str(r#"{"lowest": 5, "highest": 30, "data_type": "float32", "word_order": "high-first"}"#).unwrap();
+        let write = Write { table: Table::Holding, register: 1, word: 0, setpoint: Some(setpoint), is_multiple: false };
+        let query = Query::write(&write, &Value::from_json(r#"{"value": 21.5}"#).unwrap()).unwrap();
+        assert_eq!(hex::encode(&query.request), "10000100020441ac0000");
+        assert_eq!(query.find_response(RTU, &RTU.wrap(&[16, 0, 1, 0, 2])), Some(Ok(Vec::new())));
+        assert!(Query::write(&write, &Value::Null).is_err());
     }
 
     #[test]

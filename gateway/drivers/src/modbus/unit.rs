@@ -5,7 +5,7 @@ use super::frame::{Envelope, Query};
 use crate::assignment::Assigned;
 use crate::bus::{Line, Request, Station, no_answer};
 use crate::reporter::Reporter;
-use crate::{Delivery, Gateway, NotSent, Trouble};
+use crate::{Code, Delivery, Gateway, NotSent, Trouble};
 use spalla_shared::device::driver_spec::Protocol;
 use spalla_shared::device::wiring::{BusPlace, Wiring, Write};
 use std::collections::BTreeMap;
@@ -14,7 +14,6 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 const POLL_DEFAULT_MS: u64 = 1_000;
-const RESPONSE_DELAY_MAX: Duration = Duration::from_millis(500);
 const TIMEOUTS_MAX: u32 = 3;
 const RETRY_DELAY: Duration = Duration::from_secs(2);
 /// RTU needs 3.5 characters of silence, and 1.75 ms on fast lines.
@@ -28,6 +27,8 @@ pub(crate) struct Unit {
     place: BusPlace,
     members: Vec<Member>,
     polls: Vec<Poll>,
+    /// The longest that one of its devices allows.
+    response_delay_max: Duration,
     transaction: u16,
     timeouts: u32,
     has_answered: bool,
@@ -54,15 +55,17 @@ impl Station for Unit {
 
     fn new(gateway: &Arc<dyn Gateway>, place: &BusPlace, devices: &[Assigned]) -> Self {
         let (mut members, mut polls, now) = (Vec::new(), Vec::new(), Instant::now());
+        let mut response_delay_max = Duration::ZERO;
         for device in devices {
             let Wiring::Modbus(_, wiring) = &device.wiring else { continue };
+            response_delay_max = response_delay_max.max(Duration::from_millis(wiring.response_ms));
             let interval =
                 Duration::from_millis(device.profile.driver.as_ref().and_then(|driver| driver.poll_ms).unwrap_or(POLL_DEFAULT_MS));
             let poll = |block| Poll { member: members.len(), block, interval, due: now, read_at: None, is_refused: false };
             polls.extend(blocks::plan(&wiring.points).into_iter().map(poll));
             members.push(Member { reporter: Reporter::new(gateway, device, place.to_string()), writes: wiring.writes.clone() });
         }
-        Self { place: place.clone(), members, polls, transaction: 0, timeouts: 0, has_answered: false, rest_until: now }
+        Self { place: place.clone(), members, polls, response_delay_max, transaction: 0, timeouts: 0, has_answered: false, rest_until: now }
     }
 
     fn due(&self) -> Instant {
@@ -88,8 +91,12 @@ impl Station for Unit {
     async fn execute(&mut self, line: &mut Line, request: &Request) -> Delivery {
         let is_target = |member: &Member| member.reporter.id == request.device && member.reporter.is_connected_since(request.queued_at);
         let Some(member) = self.members.iter().position(is_target) else { return Delivery::NotSent(NotSent::Offline) };
-        let Some(query) = self.members[member].writes.get(&*request.name).map(Query::write) else {
+        let Some(write) = self.members[member].writes.get(&*request.name) else {
             return Delivery::NotSent(NotSent::Rejected(format!("the profile has no register for `{}`", request.name)));
+        };
+        let query = match Query::write(write, &request.args) {
+            Ok(query) => query,
+            Err(reason) => return Delivery::NotSent(NotSent::Rejected(reason)),
         };
         // A device that hangs would execute the write when it recovers.
         if self.timeouts > 0 {
@@ -122,12 +129,12 @@ impl Unit {
         self.transaction = self.transaction.wrapping_add(1);
         let envelope = Envelope { unit: self.place.address, transaction: self.place.line.has_tcp_framing.then_some(self.transaction) };
         let frame = envelope.wrap(&query.request);
-        let until = Instant::now() + RESPONSE_DELAY_MAX + line.time_of(2 * frame.len() + query.data_len);
+        let until = Instant::now() + self.response_delay_max + line.time_of(2 * frame.len() + query.data_len);
         let response =
             line.exchange(&frame, until.min(deadline.unwrap_or(until)), |received| query.find_response(envelope, received)).await;
         let response = response.filter(|response| !matches!(response, Err(code) if NO_ANSWER_BEHIND_CONVERTER.contains(code)));
         if response.is_none() || self.timeouts > 0 && envelope.transaction.is_none() {
-            self.rest_until = Instant::now() + RESPONSE_DELAY_MAX * if response.is_none() { 1 } else { 3 };
+            self.rest_until = Instant::now() + self.response_delay_max * if response.is_none() { 1 } else { 3 };
         }
         self.has_answered |= response.is_some();
         self.timeouts = if response.is_some() { 0 } else { self.timeouts.saturating_add(1) };
@@ -152,7 +159,13 @@ impl Unit {
             }
         };
         reporter.connect();
-        for (point, value) in block.points.iter().filter_map(|point| Some((point, block.value(point, &data)?))) {
+        for (code, is_on) in block.spare_bits(&data) {
+            reporter.flag(Code::unknown(&code), is_on, since);
+        }
+        for point in &block.points {
+            let value = block.value(point, &data);
+            reporter.flag(Code::unknown(&format!("{}/not-a-number", point.name)), value.is_none(), since);
+            let Some(value) = value else { continue };
             if let Some(is_on) = value.as_bool() {
                 reporter.input(&point.name, is_on, since);
             }

@@ -16,7 +16,7 @@ pub(super) struct Notification {
     pub source: String,
     /// `None`: it has no state, like the crossing of a line.
     pub is_on: Option<bool>,
-    /// It describes what was so before the subscription, and is no event.
+    /// It describes what was so before the subscription.
     pub is_initial: bool,
     pub data: Value,
 }

@@ -12,7 +12,7 @@ use quick_xml::name::ResolveResult;
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, WWW_AUTHENTICATE};
 use reqwest::{Client, Response, StatusCode, Url};
 use sha1::{Digest, Sha1};
-use spalla_shared::device::wiring::Host;
+use spalla_shared::device::wiring::{Host, OnvifWiring};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -29,6 +29,8 @@ const EVENTS: &str = "http://www.onvif.org/ver10/events/wsdl";
 
 pub(super) enum Failure {
     Unreachable(String),
+    /// The camera has accepted the connection, and ended it without a complete response.
+    Closed(String),
     Login,
     Fault(String),
 }
@@ -74,17 +76,24 @@ pub(super) struct Soap {
 }
 
 impl Soap {
-    pub async fn connect(gateway: &Arc<dyn Gateway>, host: &Host, login: Option<DeviceSecret>) -> Result<Self, Failure> {
+    pub async fn connect(gateway: &Arc<dyn Gateway>, wiring: &OnvifWiring, login: Option<DeviceSecret>) -> Result<Self, Failure> {
+        let OnvifWiring { host, is_https, certificate_sha256 } = wiring;
         let addresses = gateway.resolve(host).await.map_err(Failure::Unreachable)?;
-        let client = Client::builder().no_proxy().redirect(reqwest::redirect::Policy::none()).tls_certs_only([]).pool_max_idle_per_host(0);
+        let client = match certificate_sha256 {
+            Some(sha256) => gateway.pinned_client(sha256).ok_or_else(|| Failure::Unreachable("this gateway cannot use HTTPS".into()))?,
+            None if *is_https => Client::builder(),
+            None => Client::builder().tls_certs_only([]),
+        };
+        let scheme = if *is_https { "https" } else { "http" };
+        let client = client.no_proxy().redirect(reqwest::redirect::Policy::none()).pool_max_idle_per_host(0);
         let client = client.resolve_to_addrs(&host.name, &addresses).connect_timeout(CONNECT_TIMEOUT).timeout(CALL_TIMEOUT);
-        let (client, address) = (client.http1_title_case_headers().build()?, format!("http://{host}/onvif/device_service"));
+        let (client, address) = (client.http1_title_case_headers().build()?, format!("{scheme}://{host}/onvif/device_service"));
         let url = Url::parse(&address).map_err(|error| Failure::Unreachable(error.to_string()))?;
         let (gateway, host) = (gateway.clone(), host.clone());
         let mut soap = Self { gateway, client, host, login, url, address, references: String::new(), clock_ahead_ms: 0, challenge: None };
         match soap.call(Operation::GetSystemDateAndTime, "").await {
             Ok(response) => soap.clock_ahead_ms = clock(&response).map_or(0, |time| time.millis() - soap.gateway.now().millis()),
-            Err(failure @ Failure::Unreachable(_)) => return Err(failure),
+            Err(failure @ (Failure::Unreachable(_) | Failure::Closed(_))) => return Err(failure),
             Err(Failure::Login | Failure::Fault(_)) => {}
         }
         Ok(soap)
@@ -94,7 +103,11 @@ impl Soap {
     /// another port counts only with that host.
     pub async fn follow(&mut self, address: Option<&str>) -> Result<(), Failure> {
         let named = address.and_then(|address| Url::parse(address).ok()).ok_or_else(|| Failure::Fault("it offers no events".into()))?;
-        if let Some(port) = named.port().filter(|_| named.host() == self.url.host() && named.scheme() == "http") {
+        if let Some(port) = named.port()
+            && Some(port) != self.url.port_or_known_default()
+            && named.scheme() == self.url.scheme()
+            && self.is_declared_host(&named).await
+        {
             self.gateway.resolve(&Host { port, ..self.host.clone() }).await.map_err(Failure::Unreachable)?;
             _ = self.url.set_port(Some(port));
         }
@@ -102,6 +115,16 @@ impl Soap {
         self.url.set_query(named.query());
         self.address = address.unwrap_or_default().into();
         Ok(())
+    }
+
+    /// Also if one is a name, and the other one of its addresses.
+    async fn is_declared_host(&self, named: &Url) -> bool {
+        if named.host() == self.url.host() {
+            return true;
+        }
+        let other = Host { name: named.host_str().unwrap_or_default().into(), port: self.host.port };
+        let (Ok(own), Ok(others)) = (self.gateway.resolve(&self.host).await, self.gateway.resolve(&other).await) else { return false };
+        own.iter().any(|address| others.contains(address))
     }
 
     /// Returns the element of the response.
@@ -170,7 +193,8 @@ impl Soap {
 impl From<reqwest::Error> for Failure {
     fn from(error: reqwest::Error) -> Self {
         let causes = std::iter::successors(Some(&error as &dyn std::error::Error), |error| error.source());
-        Self::Unreachable(causes.last().map(ToString::to_string).unwrap_or_default())
+        let cause = causes.last().map(ToString::to_string).unwrap_or_default();
+        if error.is_connect() || error.is_timeout() || error.is_builder() { Self::Unreachable(cause) } else { Self::Closed(cause) }
     }
 }
 

@@ -2,9 +2,11 @@
 
 use super::keypad::Keypad;
 use super::messages::{Capabilities, Reply};
+use super::pulse::Pulse;
 use crate::reporter::Reporter;
-use crate::reports::Trouble;
+use crate::reports::{Code, Trouble};
 use crate::secret::DeviceSecret;
+use spalla_shared::device::codes::Meaning;
 use spalla_shared::device::wiring::{Input, OsdpWiring};
 use spalla_shared::device::{EXIT_REQUESTED, PRESENTED, UNKNOWN_LEVEL};
 use spalla_shared::value::Value;
@@ -15,6 +17,7 @@ pub(super) struct Member {
     pub wiring: OsdpWiring,
     pub secret: Option<DeviceSecret>,
     pub keypad: Keypad,
+    pub pulse: Pulse,
     /// Of the last presentation.
     pub presented_at: Option<Instant>,
 }
@@ -32,8 +35,10 @@ impl Member {
             let text = format!("the reader has {} outputs and {} inputs, numbered from 0; correct the parameters", has.outputs, has.inputs);
             return Some(Trouble::new("wiring", text));
         }
-        (output.is_some() && !has.has_timer)
-            .then(|| Trouble::new("no-timer", "the outputs of the reader have no timer, so a door could stay open; use another relay"))
+        let is_bounded = has.has_timer || self.reporter.profile.driver.as_ref().is_some_and(|driver| driver.bounded_by.is_some());
+        let text = "the outputs of the reader have no timer, so a door could stay open; use another relay, or name what ends an opening \
+                    under `driver.bounded_by` of the profile";
+        (output.is_some() && !is_bounded).then(|| Trouble::new("no-timer", text))
     }
 
     /// `since`: when the peripheral last had nothing to report. `None`: not in this session, so the reply can have any age.
@@ -69,7 +74,32 @@ impl Member {
             }
             Reply::Outputs(states) => {
                 if let Some(state) = self.wiring.output.and_then(|output| states.get(usize::from(output))) {
+                    self.pulse.report(*state != 0);
                     self.reporter.reading("lock", Value::from(if *state == 0 { "locked" } else { "unlocked" }));
+                }
+            }
+            Reply::Readers(states) => {
+                if let Some(state) = self.wiring.reader.and_then(|reader| states.get(usize::from(reader))) {
+                    self.reporter.flag(Code::unknown("reader/not-connected"), *state == 1, since);
+                    self.reporter.flag(Code::new("reader/tampered", Meaning::of("tampered")), *state == 2, since);
+                }
+            }
+            Reply::Other(code) => self.reporter.code(Code::unknown(&format!("reply/{code:#04x}")), since),
+            _ => {}
+        }
+    }
+
+    /// Reports what concerns a reader or an input that none of `declared` has.
+    pub fn receive_spare(&mut self, reply: &Reply, declared: &[OsdpWiring], since: Option<Instant>) {
+        match reply {
+            Reply::Card { reader, .. } | Reply::Keys { reader, .. } if declared.iter().all(|wiring| wiring.reader != Some(*reader)) => {
+                self.reporter.code(Code::unknown(&format!("reader/{reader}")), since);
+            }
+            Reply::Inputs(states) => {
+                for (number, state) in states.iter().enumerate() {
+                    if declared.iter().flat_map(OsdpWiring::inputs).all(|input| usize::from(input.number) != number) {
+                        self.reporter.flag(Code::unknown(&format!("input/{number}")), *state != 0, since);
+                    }
                 }
             }
             _ => {}

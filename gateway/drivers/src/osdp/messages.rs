@@ -7,6 +7,7 @@ pub(super) const POLL: u8 = 0x60;
 pub(super) const LOCAL_STATUS: u8 = 0x64;
 pub(super) const INPUT_STATUS: u8 = 0x65;
 pub(super) const OUTPUT_STATUS: u8 = 0x66;
+pub(super) const READER_STATUS: u8 = 0x67;
 pub(super) const NAK: u8 = 0x41;
 pub(super) const BUSY: u8 = 0x79;
 
@@ -34,16 +35,19 @@ impl Message {
     }
 
     /// What a command does follows from its class, so none that secures can switch the output on.
-    pub fn output(number: u8, command: &CommandSpec) -> Option<Self> {
-        const OFF: u8 = 1;
-        const ON: u8 = 2;
+    pub fn output(number: u8, command: &CommandSpec, has_timer: bool) -> Option<Self> {
         const TIMED_ON: u8 = 5;
-        let (control, tenths) = match (command.class, &command.bound) {
-            (CommandClass::Securing, _) => (OFF, 0),
-            (CommandClass::Opening, Some(Bound::Mode { .. })) => (ON, 0),
-            _ => (TIMED_ON, command.pulse_in(100)?),
-        };
-        Some(Self { code: 0x68, data: [[number, control], tenths.to_le_bytes()].concat() })
+        Some(match (command.class, &command.bound) {
+            (CommandClass::Securing, _) => Self::switch(number, false),
+            (CommandClass::Opening, Some(Bound::Mode { .. })) => Self::switch(number, true),
+            (CommandClass::Opening, _) if !has_timer => Self::switch(number, true),
+            _ => Self { code: 0x68, data: [[number, TIMED_ON], command.pulse_in(100)?.to_le_bytes()].concat() },
+        })
+    }
+
+    /// Sets the permanent state of an output.
+    pub fn switch(number: u8, is_on: bool) -> Self {
+        Self { code: 0x68, data: vec![number, if is_on { 2 } else { 1 }, 0, 0] }
     }
 
     /// Times are tenths of a second. The permanent colour stays as the reader is set.
@@ -86,25 +90,28 @@ pub(super) enum Reply {
     Tamper(bool),
     Inputs(Vec<u8>),
     Outputs(Vec<u8>),
-    /// Unknown or malformed.
-    Other,
+    /// Of each attached reader: 0 is normal, 1 not connected, 2 tampered.
+    Readers(Vec<u8>),
+    /// Unknown or malformed, with its code.
+    Other(u8),
 }
 
 impl Reply {
     pub fn read(code: u8, data: &[u8]) -> Self {
-        let card = |reader: u8, data: Option<Value>| data.map_or(Self::Other, |data| Self::Card { reader, data });
+        let card = |reader: u8, data: Option<Value>| data.map_or(Self::Other(code), |data| Self::Card { reader, data });
         match (code, data) {
             (0x40, _) => Self::Ack,
             (NAK, _) => Self::Refused(data.first().copied().unwrap_or_default()),
             (0x48, [tamper, ..]) => Self::Tamper(*tamper != 0),
             (0x49, _) => Self::Inputs(data.into()),
             (0x4a, _) => Self::Outputs(data.into()),
+            (0x4b, _) => Self::Readers(data.into()),
             (0x50, [reader, _format, low, high, bytes @ ..]) => card(*reader, bits(bytes, u16::from_le_bytes([*low, *high]))),
             (0x51, [reader, _direction, len, text @ ..]) if usize::from(*len) == text.len() => {
                 card(*reader, std::str::from_utf8(text).ok().map(|text| Value::object([("card", Value::from(text))])))
             }
             (0x53, [reader, len, keys @ ..]) if usize::from(*len) == keys.len() => Self::Keys { reader: *reader, keys: keys.into() },
-            _ => Self::Other,
+            _ => Self::Other(code),
         }
     }
 }
@@ -126,6 +133,8 @@ pub(super) struct Capabilities {
     pub has_timer: bool,
     pub has_light: bool,
     pub has_sound: bool,
+    /// Readers are attached to it, whose housings it reports apart from its own.
+    pub has_readers: bool,
 }
 
 impl Capabilities {
@@ -133,7 +142,14 @@ impl Capabilities {
     pub fn read(data: &[u8]) -> Self {
         let (records, _) = data.as_chunks::<3>();
         let of = |function: u8| records.iter().find(|record| record[0] == function).map_or((0, 0), |record| (record[1], record[2]));
-        Self { inputs: of(1).1, outputs: of(2).1, has_timer: of(2).0 >= 3, has_light: of(4).0 > 0, has_sound: of(5).0 > 0 }
+        Self {
+            inputs: of(1).1,
+            outputs: of(2).1,
+            has_timer: of(2).0 >= 3,
+            has_light: of(4).0 > 0,
+            has_sound: of(5).0 > 0,
+            has_readers: of(13).1 > 0,
+        }
     }
 }
 
@@ -146,7 +162,7 @@ mod tests {
         let data = Value::from_json(r#"{"bits": "02f623ae", "length": 26}"#).unwrap();
         assert!(Reply::read(0x50, &[1, 1, 26, 0, 0xbd, 0x88, 0xeb, 0xbf]) == Reply::Card { reader: 1, data });
         for malformed in [&[0, 1, 26, 0, 0xbd, 0x88, 0xeb][..], &[0, 1, 0, 0], &[0, 1, 0xff, 0xff, 1], &[0]] {
-            assert!(Reply::read(0x50, malformed) == Reply::Other);
+            assert!(Reply::read(0x50, malformed) == Reply::Other(0x50));
         }
     }
 }

@@ -10,6 +10,7 @@ mod keypad;
 mod member;
 mod messages;
 mod peripheral;
+mod pulse;
 
 pub(crate) use peripheral::Peripheral;
 

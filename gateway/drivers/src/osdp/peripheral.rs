@@ -8,7 +8,8 @@
 use super::channel::{Channel, Exchange, IDLE_CHARACTERS, Refusal};
 use super::keypad::Keypad;
 use super::member::Member;
-use super::messages::{INPUT_STATUS, LOCAL_STATUS, Message, OUTPUT_STATUS, POLL, Reply, Signal};
+use super::messages::{INPUT_STATUS, LOCAL_STATUS, Message, OUTPUT_STATUS, POLL, READER_STATUS, Reply, Signal};
+use super::pulse::Pulse;
 use crate::assignment::Assigned;
 use crate::bus::{Line, Request, Station, no_answer};
 use crate::reporter::Reporter;
@@ -73,7 +74,14 @@ impl Station for Peripheral {
         let member = |device: &Assigned| {
             let Wiring::Osdp(_, wiring) = device.wiring else { return None };
             let reporter = Reporter::new(gateway, device, place.to_string());
-            Some(Member { reporter, wiring, secret: device.secret.clone(), keypad: Keypad::default(), presented_at: None })
+            Some(Member {
+                reporter,
+                wiring,
+                secret: device.secret.clone(),
+                keypad: Keypad::default(),
+                pulse: Pulse::default(),
+                presented_at: None,
+            })
         };
         let (gateway, place, members) = (gateway.clone(), place.clone(), devices.iter().filter_map(member).collect());
         Self { gateway, place, members, session: None, due: Instant::now(), is_silent: true, attempt: 0, has_key: false }
@@ -91,7 +99,7 @@ impl Station for Peripheral {
         let Some(session) = &mut self.session else { return self.connect(line).await };
         line.pause(IDLE_CHARACTERS).await;
         if !session.channel.is_pending() {
-            let message = session.next_message(&self.members);
+            let message = session.next_message(&mut self.members);
             session.channel.begin(&message);
         }
         match session.channel.send(line, None).await {
@@ -102,13 +110,15 @@ impl Station for Peripheral {
     }
 
     async fn execute(&mut self, line: &mut Line, request: &Request) -> Delivery {
-        let is_target = |member: &&Member| member.reporter.id == request.device && member.reporter.is_connected_since(request.queued_at);
-        let (Some(session), Some(member)) = (&mut self.session, self.members.iter().find(is_target)) else {
+        let is_target =
+            |member: &&mut Member| member.reporter.id == request.device && member.reporter.is_connected_since(request.queued_at);
+        let (Some(session), Some(member)) = (&mut self.session, self.members.iter_mut().find(is_target)) else {
             return Delivery::NotSent(NotSent::Offline);
         };
         let (spec, reader) = (member.reporter.profile.command(&request.name), member.wiring.reader.unwrap_or_default());
         let identifies = spec.is_some_and(|spec| spec.class == CommandClass::Neutral);
-        let output = || Message::output(member.wiring.output?, spec?);
+        let has_timer = session.channel.capabilities.has_timer;
+        let output = || Message::output(member.wiring.output?, spec?, has_timer);
         let Some(message) = identifies.then(|| Message::light(reader, Signal::Attention)).or_else(output) else {
             return Delivery::NotSent(NotSent::Rejected(format!("the device has no output for `{}`", request.name)));
         };
@@ -118,6 +128,12 @@ impl Station for Peripheral {
         line.pause(IDLE_CHARACTERS).await;
         if !request.begin() {
             return Delivery::NotSent(NotSent::Expired);
+        }
+        if let Some(spec) = spec
+            && !has_timer
+            && !identifies
+        {
+            member.pulse.command(spec, Instant::now());
         }
         session.channel.begin(&message);
         while request.is_wanted() {
@@ -227,6 +243,10 @@ impl Peripheral {
         let Some(session) = &mut self.session else { return };
         let now = Instant::now();
         let is_first_empty = code == POLL && *reply == Reply::Ack && session.empty_at.replace(sent_at).is_none();
+        if is_first_empty && session.channel.capabilities.has_readers {
+            session.queries.insert(READER_STATUS);
+        }
+        let declared: Vec<_> = self.members.iter().map(|member| member.wiring).collect();
         // Another device at this address does not get the reader's key by being declared.
         for member in &mut self.members {
             let has_key = member.key() == Some(session.key);
@@ -237,6 +257,7 @@ impl Peripheral {
                 }
             } else if member.reporter.is_connected() || has_key && session.empty_at.is_none() {
                 member.receive(reply, session.empty_at);
+                member.receive_spare(reply, &declared, session.empty_at);
             }
         }
         if matches!(reply, Reply::Outputs(states) if states.iter().any(|state| *state != 0)) {
@@ -253,8 +274,16 @@ impl Peripheral {
 }
 
 impl Session {
-    fn next_message(&mut self, members: &[Member]) -> Message {
+    fn next_message(&mut self, members: &mut [Member]) -> Message {
         let now = Instant::now();
+        for member in members.iter_mut().filter(|member| member.reporter.is_connected()) {
+            if let Some(output) = member.wiring.output
+                && member.pulse.take_end(now)
+            {
+                self.queries.insert(OUTPUT_STATUS);
+                return Message::switch(output, false);
+            }
+        }
         if self.empty_at.is_some() && self.status_at <= now {
             self.status_at = now + STATUS_INTERVAL;
             for wiring in members.iter().filter(|member| member.reporter.is_connected()).map(|member| member.wiring) {

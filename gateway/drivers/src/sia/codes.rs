@@ -17,6 +17,11 @@ pub(super) struct Code {
 }
 
 impl Code {
+    /// The code under which tables have it. In Contact ID, the qualifier 6 repeats a condition that began with 1 and still lasts.
+    pub fn listed_as(&self) -> String {
+        self.code.strip_prefix('6').map_or_else(|| self.code.clone(), |event| format!("1{event}"))
+    }
+
     pub fn data(&self) -> Value {
         let numbers = [("zone", self.zone), ("area", self.area), ("user", self.user)];
         let numbers = numbers.into_iter().filter_map(|(name, number)| Some((name, Value::from(number?))));
@@ -71,6 +76,12 @@ fn sia(data: &str) -> Vec<Code> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_alarm_that_still_lasts_counts_as_that_alarm() {
+        let listed = ["6130 01 007", "1130 01 007", "3130 01 007"].map(|data| read("ADM-CID", data).unwrap()[0].listed_as());
+        assert_eq!(listed, ["1130", "1130", "3130"]);
+    }
 
     #[test]
     fn each_code_is_found_with_its_area_and_names_are_no_codes() {

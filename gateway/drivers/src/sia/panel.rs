@@ -4,7 +4,7 @@ use super::codes::{self, Code};
 use super::frame::{Content, Frame};
 use crate::assignment::Assigned;
 use crate::reporter::Reporter;
-use crate::reports::{Answer, Event, Gateway, Transmission, Trouble};
+use crate::reports::{self, Answer, Event, Gateway, Transmission, Trouble};
 use parking_lot::Mutex;
 use sha1::{Digest, Sha1};
 use spalla_shared::device::wiring::{SiaWiring, Wiring};
@@ -130,8 +130,9 @@ impl Panel {
             Transmission { sender: device.as_str(), address, content: identity.as_bytes(), is_repeatable: true, ..Transmission::default() };
         let reception = self.gateway.receive(transmission);
         for code in codes {
-            let names = self.device.profile.driver.as_ref().map(|spec| spec.names_of(&code.code)).unwrap_or_default();
-            for name in names {
+            let text = code.listed_as();
+            let listed = self.device.profile.driver.as_ref().map(|spec| spec.meaning(&text)).unwrap_or_default();
+            for name in &self.gateway.interpret(device, reports::Code::new(&text, listed)).names {
                 // By this id, the log recognises a recorded frame that is sent again while its time is valid.
                 let time = content.time.filter(|_| frame.is_encrypted);
                 let id = time.map(|time| hex::encode(Sha1::digest(format!("{} {identity} {code:?} {name}", time.millis()))).into());

@@ -2,10 +2,9 @@
 
 use crate::assignment::Assigned;
 use crate::reporter::Reporter;
-use crate::{Answer, Event, Gateway, Transmission, Trouble};
+use crate::{Answer, Code, Event, Gateway, Transmission, Trouble};
 use parking_lot::Mutex;
 use sha1::{Digest, Sha1};
-use spalla_shared::device::ADMITTED;
 use spalla_shared::device::wiring::Wiring;
 use spalla_shared::time::Timestamp;
 use spalla_shared::time_zone::{DeviceClock, TimeZoneRules};
@@ -91,10 +90,13 @@ impl Terminal {
         for line in log.trim().lines() {
             let event = read(line, &clock);
             (count, has_ignored) = (count + 1, event.is_none());
-            let Some(event) = event else { continue };
+            let Some((status, event)) = event else { continue };
+            let listed = self.device.profile.driver.as_ref().map(|spec| spec.meaning(status)).unwrap_or_default();
+            let meaning = self.gateway.interpret(id, Code { text: status, id: event.id.as_deref(), listed });
+            let Some(name) = meaning.names.first() else { continue };
             let (sender, address, content) = (id.as_str(), self.serial.as_str(), line.as_bytes());
             let reception = self.gateway.receive(Transmission { sender, address, content, is_repeatable: true, ..Transmission::default() });
-            if let Answer::TryAgain(_) = self.gateway.event(id, ADMITTED, event, &reception).await {
+            if let Answer::TryAgain(_) = self.gateway.event(id, name, event, &reception).await {
                 return None;
             }
         }
@@ -104,22 +106,22 @@ impl Terminal {
     }
 }
 
-/// A line begins with user, local time and status, separated by tabs. Status 1 is a check-out.
-fn read(line: &str, clock: &DeviceClock) -> Option<Event> {
+/// A line begins with user, local time and status, separated by tabs. Returns the status with the event.
+fn read<'a>(line: &'a str, clock: &DeviceClock) -> Option<(&'a str, Event)> {
     let mut fields = line.split('\t').map(str::trim);
     let user = fields.next().filter(|user| (1..=24).contains(&user.len()) && user.bytes().all(|letter| letter.is_ascii_alphanumeric()))?;
     let (shown, now) = (fields.next()?, clock.received_at);
     let time = clock.parse(shown).filter(|time| now.since(*time) <= AGE_MAX_MS && time.since(now) <= AHEAD_MAX_MS)?;
-    let direction = (fields.next() == Some("1")).then(|| ("direction", Value::from("out")));
-    let data = Value::object([("user", Value::from(user))].into_iter().chain(direction));
-    Some(Event { id: Some(hex::encode(Sha1::digest(format!("{user} {shown}"))).into()), time: Some(time), historical: true, data })
+    let status = fields.next().filter(|status| !status.is_empty()).unwrap_or("0");
+    let (id, data) = (hex::encode(Sha1::digest(format!("{user} {shown}"))), Value::object([("user", Value::from(user))]));
+    Some((status, Event { id: Some(id.into()), time: Some(time), historical: true, data }))
 }
 
 /// For fuzzing: reads the bytes as a log that arrives at the start of 2026.
 pub fn read_anything(bytes: &[u8]) {
     let clock = DeviceClock { rules: Arc::new(TimeZoneRules::default()), received_at: Timestamp(1_767_225_600_000) };
     for line in String::from_utf8_lossy(bytes).lines() {
-        assert!(read(line, &clock).is_none_or(|event| event.historical));
+        assert!(read(line, &clock).is_none_or(|(_, event)| event.historical));
     }
 }
 
@@ -131,8 +133,8 @@ mod tests {
     fn only_lines_that_the_log_would_recognise_again_are_read() {
         let now = Timestamp::parse_rfc3339("2026-01-05T08:00:00+05:30").unwrap();
         let clock = DeviceClock { rules: Arc::new(TimeZoneRules { initial_offset: 19_800, transitions: Vec::new() }), received_at: now };
-        let event = read("17\t2026-01-05 08:00:00\t1\t15\t0", &clock).unwrap();
-        assert_eq!((event.time, event.historical, &*event.data.to_json()), (Some(now), true, r#"{"direction":"out","user":"17"}"#));
+        let (status, event) = read("17\t2026-01-05 08:00:00\t1\t15\t0", &clock).unwrap();
+        assert_eq!((status, event.time, event.historical, &*event.data.to_json()), ("1", Some(now), true, r#"{"user":"17"}"#));
         for line in ["", "17", "17\tsoon", "\t2026-01-05 08:00:00", "17\t2026-01-04 08:00:00\t0", "17\t2026-01-05 09:00:00\t0"] {
             assert_eq!(read(line, &clock), None, "{line}");
         }

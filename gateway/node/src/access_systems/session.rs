@@ -6,13 +6,14 @@ use crate::ingress::Ingress;
 use crate::mesh::secrets::badge_key::is_short_code;
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
-use spalla_drivers::{Answer, ConnectionId, Event, Gateway, Reading, Reception, Transmission, Trouble};
+use spalla_drivers::{Answer, Code, ConnectionId, Event, Gateway, Reading, Reception, Transmission, Trouble};
 use spalla_engine::core::dedupe;
 use spalla_engine::doors::control::PRESENTATION_AGE_MAX_MS;
 use spalla_engine::doors::modes::{self, DoorMode};
 use spalla_engine::people::badges::lookup;
 use spalla_shared::connector::STATUS_STREAM;
 use spalla_shared::device::Profile;
+use spalla_shared::device::codes::Meaning;
 use spalla_shared::id::DeviceId;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -29,6 +30,9 @@ pub(super) const EVENT_AGE_MAX_S: i64 = dedupe::KEY_TTL_MS as i64 / 1_000 - 600;
 const STATE_REPEAT: Duration = Duration::from_secs(30);
 /// Of each text in an event, characters.
 const TEXT_LEN_MAX: usize = 48;
+
+/// In place of a door: the event is about the whole controller, and is reported at its first door.
+const ANY_DOOR: &str = "*";
 
 /// Numbers must increase across sessions.
 static CONNECTION_COUNT: AtomicU32 = AtomicU32::new(1);
@@ -184,15 +188,30 @@ impl Session {
         let mut events = events.to_vec();
         events.sort_by(|one, other| seconds(one).total_cmp(&seconds(other)));
         for event in &events {
-            let Some((device, profile)) = text(event, "door").and_then(|door| self.doors.get(&door)) else { continue };
-            let (name, id) = text(event, "name").zip(text(event, "id")).ok_or("the connector returns an event without `name` or `id`")?;
+            self.report_event(event).await?;
+        }
+        Ok(())
+    }
+
+    async fn report_event(&self, event: &Value) -> Result<(), String> {
+        let door = |door: Arc<str>| if &*door == ANY_DOOR { self.doors.values().next() } else { self.doors.get(&door) };
+        let Some((device, profile)) = text(event, "door").and_then(door) else { return Ok(()) };
+        let named = text(event, "name");
+        let code = text(event, "code").or_else(|| named.clone());
+        let (code, own_id) = code.zip(text(event, "id")).ok_or("the connector returns an event without `code` or `id`")?;
+        let time = event.get("time").and_then(Value::as_f64).map(|seconds| Timestamp((seconds * 1_000.0) as i64));
+        let age_ms = time.map_or(0, |time| self.gateway.now().since(time));
+        if age_ms / 1_000 > EVENT_AGE_MAX_S as u64 {
+            return Ok(());
+        }
+        let in_table = || self.system.connector.connector.doors.as_ref().map(|doors| doors.meaning(&code)).unwrap_or_default();
+        let listed = named.map_or_else(in_table, |name| Meaning::of(&name));
+        let meaning = self.gateway.interpret(device, Code { text: &code, id: Some(&own_id), listed });
+        // An entry under duress is two events.
+        for (index, name) in meaning.names.iter().enumerate() {
+            let id = if index == 0 { own_id.to_string() } else { format!("{own_id} {name}") };
             // The id may be long, or name a person.
             let id = hex::encode(&Sha256::digest(id.as_bytes())[..16]);
-            let time = event.get("time").and_then(Value::as_f64).map(|seconds| Timestamp((seconds * 1_000.0) as i64));
-            let age_ms = time.map_or(0, |time| self.gateway.now().since(time));
-            if age_ms / 1_000 > EVENT_AGE_MAX_S as u64 || !profile.declares_event(&name) {
-                continue;
-            }
             // An event that was deferred can be in one group and missing in the other.
             let reception = self.receive(device, id.as_bytes(), true);
             if reception.first_at.is_none() && self.is_recorded(device, &id) {
@@ -200,10 +219,10 @@ impl Session {
             }
             // An alarm of the last minutes must still be raised, which the gateway decides by its time.
             let is_late = event.get("replayed").is_some_and(Value::is_truthy) || age_ms > PRESENTATION_AGE_MAX_MS;
-            let historical = is_late && !(profile.is_alarm(&name) && time.is_some());
+            let historical = is_late && !(profile.is_alarm(name) && time.is_some());
             let data = self.data(device, event.get("data").unwrap_or(&Value::Null));
             let event = Event { id: Some(id.as_str().into()), time, historical, data };
-            if let Answer::TryAgain(reason) = self.gateway.event(device, &name, event, &reception).await {
+            if let Answer::TryAgain(reason) = self.gateway.event(device, name, event, &reception).await {
                 return Err(reason.into());
             }
         }

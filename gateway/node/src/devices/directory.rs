@@ -39,6 +39,11 @@ impl Directory {
         })
     }
 
+    /// What the declaration of the device says about one of its codes.
+    pub fn treatment(&self, id: &DeviceId, code: &str) -> Option<Arc<str>> {
+        self.ingress.groups().find_map(|group| Some(group.state().read().device(id)?.treat_as.get(code).cloned()))?
+    }
+
     /// A device that is not declared belongs to the default driver.
     pub fn owner_of(&self, id: &DeviceId) -> Owner {
         if self.drivers.is_empty() { None } else { self.find(id)?.owner }

@@ -46,6 +46,10 @@ impl DriverServices {
         let resolved = self.http.as_ref().ok_or("this gateway has no network")?.resolve(&url, host.port).await;
         resolved.map_err(|problem| problem.detail.unwrap_or(problem.title).to_string())
     }
+
+    pub(super) fn pinned_client(&self, sha256: &str) -> Option<reqwest::ClientBuilder> {
+        self.http.as_ref()?.pinned_builder(sha256.into())
+    }
 }
 
 pub fn secret_name(device: &DeviceId) -> String {

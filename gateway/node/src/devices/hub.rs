@@ -16,14 +16,16 @@ use spalla_api::devices::states::DeviceProblem;
 use spalla_broker::clock::wall_now;
 use spalla_consensus::GroupRef;
 use spalla_drivers::{
-    Ack, Answer, ConnectionId, Decision, DeclaredDevice, DeviceSecret, Driver, Event, Gateway, Link, Reading, Reception, Transmission,
-    Trouble,
+    Ack, Answer, Code, ConnectionId, Decision, DeclaredDevice, DeviceSecret, Driver, Event, Gateway, Link, Reading, Reception,
+    Transmission, Trouble,
 };
 use spalla_service::tasks::Tasks;
+use spalla_shared::device::codes::{EXIT, Meaning};
 use spalla_shared::device::{ADMITTED, PRESENTED, wiring};
 use spalla_shared::id::DeviceId;
 use spalla_shared::time::Timestamp;
 use spalla_shared::time_zone::DeviceClock;
+use spalla_shared::value::Value;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -118,6 +120,35 @@ impl Port {
         Err(Answer::Refused(reason))
     }
 
+    /// An event that the profile does not declare is a code like any other.
+    async fn process_event(&self, known: &KnownDevice<'_>, name: &str, mut event: Event, reception: &Reception<'_>) -> Answer {
+        let mut name = name;
+        let is_undeclared = |name: &str| known.profile.as_ref().is_some_and(|profile| !profile.declares_event(name));
+        let meaning;
+        // Only a driver's table can mean an exit; a device that names its events needs `treat_as` for that.
+        let mut is_exit = name == EXIT && self.driver.is_some() && is_undeclared(name);
+        if is_undeclared(name) && !is_exit {
+            meaning = self.interpret(known.id, Code::unknown(&format!("event/{name}")));
+            match meaning.names.first() {
+                Some(treatment) => {
+                    // Its data was not meant for this event, and may have a PIN.
+                    event.data = Value::empty_object();
+                    name = treatment;
+                    is_exit = name == EXIT;
+                }
+                None if meaning.is_known => return Answer::Accepted,
+                None => {}
+            }
+        }
+        if is_exit {
+            let mut fields = event.data.as_object().cloned().unwrap_or_default();
+            fields.insert("direction".into(), Value::from("out"));
+            event.data = Value::Object(Arc::new(fields));
+            name = ADMITTED;
+        }
+        self.hub.events.process_event(known, name, event, reception).await
+    }
+
     /// The driver for MQTT records its messages itself, as they were sent.
     fn is_watched(&self) -> bool {
         self.driver.is_some() && self.hub.watch.is_watched()
@@ -153,6 +184,23 @@ impl Gateway for Port {
 
     async fn resolve(&self, host: &wiring::Host) -> Result<Vec<SocketAddr>, String> {
         self.services.resolve(host).await
+    }
+
+    fn pinned_client(&self, sha256: &str) -> Option<reqwest::ClientBuilder> {
+        self.services.pinned_client(sha256)
+    }
+
+    fn interpret(&self, device: &DeviceId, code: Code<'_>) -> Meaning {
+        let Some(profile) = self.hub.directory.find(device).and_then(|known| known.profile) else { return Meaning::default() };
+        let mut meaning = self.hub.directory.treatment(device, code.text).map_or(code.listed, |name| Meaning::of(&name));
+        // The profile may be older than the connector, or may have lost the event.
+        let listed_len = meaning.names.len();
+        meaning.names.retain(|name| profile.understands(name));
+        meaning.is_known &= meaning.names.len() == listed_len;
+        if !meaning.is_known {
+            self.hub.telemetry.count_unmapped(device, code.text, code.id, wall_now());
+        }
+        meaning
     }
 
     fn decisions(&self) -> broadcast::Receiver<Decision> {
@@ -201,11 +249,11 @@ impl Gateway for Port {
     async fn event(&self, device: &DeviceId, name: &str, event: Event, reception: &Reception<'_>) -> Answer {
         let watched = self.is_watched().then(|| event.data.clone());
         let answer = match self.find(device) {
-            Ok(device) => self.hub.events.process_event(&device, name, event, reception).await,
+            Ok(device) => self.process_event(&device, name, event, reception).await,
             Err(refusal) => refusal,
         };
         if let Some(data) = watched {
-            let shown = (!matches!(name, PRESENTED | ADMITTED | "refused")).then_some(&data);
+            let shown = (!matches!(name, PRESENTED | ADMITTED | EXIT | "refused" | "duress")).then_some(&data);
             let mut message = WatchedMessage::of_driver(device, reception, shown, answer);
             message.add_decoded(device, "event", json!({ "event": name }));
             self.hub.watch.record(message);

@@ -1,7 +1,8 @@
 //! The short codes of credentials. The log has the hash of a code, and a seed from which only a gateway can derive it again.
 
 use super::context::ExecutorContext;
-use crate::mesh::secrets::badge_key::{Secret, new_seed};
+use crate::mesh::secrets::badge_key::{PIN_DIGITS, Secret, new_seed};
+use spalla_engine::State;
 use spalla_engine::people::badges::changes::{CODE_HASH, CODE_SEED, is_code_in_use};
 use spalla_engine::people::badges::lookup;
 use spalla_shared::id::CredentialId;
@@ -20,8 +21,9 @@ pub(super) async fn draw(context: &ExecutorContext, credential: &CredentialId, k
     }
     let key = context.options.badge_key.as_ref().ok_or_else(|| unavailable("this gateway has no key for short codes"))?;
     let (hasher, kind) = (key.get_or_create().await.map_err(unavailable)?, Secret::of_credential(kind));
+    let digits = if kind == Secret::Pin { pin_length(&context.group.state().read()) } else { None };
     for _ in 0..DRAWS_MAX {
-        let seed = new_seed();
+        let seed = digits.map_or_else(new_seed, |digits| format!("{digits}:{}", new_seed()));
         let code = hasher.derive(kind, &seed);
         // Some readers report a code as a card, and `apply` cannot compare the two: it sees only the hash.
         let (hash, card) = (hasher.hash(kind, &code), BadgeKind::Card.id(&code));
@@ -34,6 +36,14 @@ pub(super) async fn draw(context: &ExecutorContext, credential: &CredentialId, k
         }
     }
     Err(Problem::spalla("conflict", 409, "the short codes that were drawn are in use; issue the credential again"))
+}
+
+/// The length of PINs that is set in the access control systems which get them. The doors of a pass are not known when it is issued, so
+/// of several lengths the longest counts.
+fn pin_length(state: &State) -> Option<u32> {
+    let provisioned = state.all_connections().filter(|connection| connection.access.is_some());
+    let lengths = provisioned.filter_map(|connection| connection.parameters.get("pin_length")?.parse::<u32>().ok());
+    lengths.filter(|digits| PIN_DIGITS.contains(digits)).max()
 }
 
 /// `None`: the credential has no short code.

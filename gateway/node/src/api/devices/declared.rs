@@ -121,7 +121,12 @@ async fn show(app: App, ShowDevice { site, name }: ShowDevice) -> Result<Read<De
         Some(_) => MqttLogin::Bridge,
         None => MqttLogin::None,
     };
-    let (telemetry, reported_by) = telemetry_of(&app, &id).await;
+    let (mut telemetry, reported_by) = telemetry_of(&app, &id).await;
+    if let Some(view) = &mut telemetry {
+        view.unmapped.retain(|one| !device.treat_as.contains_key(one.code.as_str()));
+    }
+    let profile = app.group.state().read().profile(&device.profile).cloned();
+    let treatments = profile.iter().flat_map(|profile| profile.treatments(device.opens.is_some())).map(str::to_owned).collect();
     let driver = {
         let state = app.group.state().read();
         let has_secret = stored_secret(&state, &id).is_some();
@@ -144,6 +149,8 @@ async fn show(app: App, ShowDevice { site, name }: ShowDevice) -> Result<Read<De
         attached: attached.map(|at| DeviceSession { node: at.node, session: at.session, since: at.since.into() }),
         publishes,
         subscribes,
+        treat_as: texts_by_name(&device.treat_as),
+        treatments,
         telemetry,
         reported_by,
     }))

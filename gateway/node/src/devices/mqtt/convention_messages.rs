@@ -12,11 +12,13 @@ use spalla_broker::hooks::Verdict;
 use spalla_broker::message::{Message, Qos};
 use spalla_broker::server::Broker;
 use spalla_consensus::GroupRef;
-use spalla_drivers::{Ack, Acknowledged, Answer, Event, Reading, Reception};
+use spalla_drivers::{Ack, Acknowledged, Answer, Code, Event, Reading, Reception};
+use spalla_shared::device::codes::EXIT;
 use spalla_shared::device::convention::{Codec, DISCOVERY_PARAMETER, DeviceMessage, Proposal, RawMessage, birth_topic};
-use spalla_shared::device::{PRESENTED, discovery};
+use spalla_shared::device::{ADMITTED, PRESENTED, discovery};
 use spalla_shared::id::DeviceId;
 use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -109,8 +111,27 @@ impl MqttDriver {
         }
         if !is_recognised {
             self.counters.messages_unmatched.inc();
+            if !codecs.iter().any(|codec| codec.reads(&message.topic)) {
+                return super::verdict_of(self.handle_unread_topic(codecs, message).await);
+            }
         }
         verdict
+    }
+
+    /// A topic that no profile reads is a code of the device that may publish to it. Its payload is not looked at.
+    async fn handle_unread_topic(&self, codecs: &LoginCodecs, message: &ReceivedMessage<'_>) -> Answer {
+        let device = codecs.bridged.iter().find(|codec| codec.may_publish(&message.topic)).unwrap_or(&codecs.own).id();
+        let meaning = self.gateway.interpret(device, Code::unknown(&message.topic));
+        let Some(name) = meaning.names.first() else { return Answer::Accepted };
+        if message.retain {
+            self.counters.events_retained.inc();
+            return Answer::Accepted;
+        }
+        let (name, data) = match &**name {
+            EXIT => (ADMITTED, Value::object([("direction", Value::from("out"))])),
+            name => (name, Value::empty_object()),
+        };
+        self.gateway.event(device, name, Event { id: None, time: None, historical: false, data }, &message.reception).await
     }
 
     async fn handle_device_message(

@@ -11,6 +11,7 @@
 //! ```
 
 mod curve;
+mod unmapped;
 mod window;
 
 pub use window::{BUCKET_MS, BUCKETS_MAX};
@@ -27,6 +28,7 @@ use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::BTreeMap;
 use tokio::sync::watch;
+use unmapped::Unmapped;
 use window::Windows;
 
 pub use spalla_api::devices::states::{DeviceView, Quality, Reading};
@@ -59,6 +61,7 @@ struct DeviceEntry {
     format: Option<Format>,
     problem: Option<DeviceProblem>,
     clock_offset_ms: Option<i64>,
+    unmapped: Unmapped,
     properties: BTreeMap<String, Property>,
     /// Number of the newest change of its connection or of a state, see [`Telemetry::state_changes`].
     changed: u64,
@@ -170,6 +173,13 @@ impl Telemetry {
     /// Returns whether it differs from the previous one.
     pub fn set_problem(&self, device: &DeviceId, problem: Option<DeviceProblem>) -> bool {
         entry_of(&mut self.devices.write(), device).is_none_or(|entry| std::mem::replace(&mut entry.problem, problem) != entry.problem)
+    }
+
+    /// A report with an `id` counts once.
+    pub fn count_unmapped(&self, device: &DeviceId, code: &str, id: Option<&str>, at: Timestamp) {
+        if let Some(entry) = entry_of(&mut self.devices.write(), device) {
+            entry.unmapped.count(code, id, at);
+        }
     }
 
     pub fn connected(&self, device: &DeviceId, session: u64, at: Timestamp) {
@@ -321,6 +331,7 @@ impl DeviceEntry {
             events: self.events,
             problem: self.problem.clone(),
             clock_offset_ms: self.clock_offset_ms,
+            unmapped: self.unmapped.view(),
             properties: self.properties.iter().map(|(name, stored)| (name.clone(), self.reading(stored, now))).collect(),
         }
     }

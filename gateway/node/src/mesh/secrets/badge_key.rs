@@ -21,6 +21,9 @@ const CODES: Range<u64> = 1_000_000_000..1 << 32;
 /// Eight digits.
 const PINS: Range<u64> = 10_000_000..100_000_000;
 
+/// What a system can ask for instead. The seed of such a PIN begins with that number and a colon.
+pub const PIN_DIGITS: std::ops::RangeInclusive<u32> = 4..=12;
+
 /// Time between two looks at the flows of the sites.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -131,7 +134,12 @@ impl Hasher {
     /// The PIN or the code that a random `seed` stands for. Without the key, the seed reveals nothing.
     pub fn derive(&self, kind: Secret, seed: &str) -> String {
         let random = self.mac("seed:", seed).iter().take(8).fold(0u64, |number, byte| (number << 8) | u64::from(*byte));
-        let range = if kind == Secret::Pin { PINS } else { CODES };
+        let digits = seed.split_once(':').and_then(|(digits, _)| digits.parse().ok()).filter(|digits| PIN_DIGITS.contains(digits));
+        let range = match (kind, digits) {
+            (Secret::Code, _) => CODES,
+            (Secret::Pin, None) => PINS,
+            (Secret::Pin, Some(digits)) => 10_u64.pow(digits - 1)..10_u64.pow(digits),
+        };
         (range.start + random % (range.end - range.start)).to_string()
     }
 

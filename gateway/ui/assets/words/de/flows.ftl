@@ -139,6 +139,7 @@ gain-pin = { $who } schützt die Tür nicht mehr mit einer PIN.
 gain-exit = { $who } wird zum Ausgang und öffnet für jeden bekannten Ausweis, auch bei einer Abriegelung.
 gain-card-format = { $who } liest Karten anders, sodass fremde Karten als Ihre gelten können.
 gain-wiring = { $who } sendet oder empfängt andere Nachrichten, die Türen öffnen können.
+gain-codes = Andere Meldungen von { $who } gelten als Eintritt, Austritt oder Notfall: { $what }.
 gain-device-group = { $who } kommt in Gruppen, die Abläufe und Programme ansprechen können: { $what }.
 gain-emergency = Mit dieser Änderung an { $who } können sich Türen bei Feuer oder einer Abriegelung anders verhalten.
 gain-unlocking = { $who } ist zu mehr Zeiten für alle entriegelt.

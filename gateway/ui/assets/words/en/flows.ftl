@@ -139,6 +139,7 @@ gain-pin = { $who } no longer protects its door with a PIN.
 gain-exit = { $who } becomes an exit: it opens for every known badge, also in a lockdown.
 gain-card-format = { $who } reads cards in another way, so other cards can count as yours.
 gain-wiring = { $who } sends or receives other messages, which can open doors.
+gain-codes = Other reports of { $who } count as a passage, an exit or an emergency: { $what }.
 gain-device-group = { $who } joins groups that flows and clients can use: { $what }.
 gain-emergency = With this change of { $who }, doors may act differently in a fire or a lockdown.
 gain-unlocking = { $who } is unlocked for everybody at more times.

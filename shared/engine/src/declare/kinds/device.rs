@@ -78,6 +78,7 @@ impl Deployable for Device {
         }
         check_door(after, self, profile)?;
         check_camera(after, self)?;
+        self.check_treatments(profile)?;
         device_control::check(after, self, profile)?;
         if after.index::<InterlockedDoors>().0.contains(&self.id) {
             check_interlocked_door(after, self)?;
