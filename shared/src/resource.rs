@@ -21,6 +21,7 @@ mod holiday_calendar;
 mod identity_provider;
 pub mod monitor;
 mod organisation;
+mod people_list;
 mod person;
 mod picture;
 pub mod policy;
@@ -49,7 +50,7 @@ use std::fmt;
 use std::sync::Arc;
 
 pub use access_group::AccessGroup;
-pub use access_rule::AccessRule;
+pub use access_rule::{AccessRule, AttributeFilter};
 pub use area::{AntiPassback, Area, PassbackRule, WhenUnreachable};
 pub use badge::{Badge, BadgeKind, BadgeState};
 pub use cards::without_separators;
@@ -66,6 +67,7 @@ pub use monitor::Monitor;
 pub use organisation::{
     BackupSchedule, LOGO_SIZE_MAX, MailEncryption, MailProvider, MailServer, Organisation, SettingError, VISITS_KEPT_DAYS_DEFAULT,
 };
+pub use people_list::PeopleList;
 pub use person::Person;
 pub use picture::Picture;
 pub use policy::Policy;

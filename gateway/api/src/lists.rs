@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 /// What people and programs write into a cell without a value.
 const NOTHING: [&str; 14] = ["n/a", "n.a.", "na", "none", "no", "null", "nan", "tbd", "no car", "kein", "keine", "keins", "nein", "k.a."];
 /// In other fields, those words can be meant: a status, a department or a name.
-const FIELDS_WITH_NOTHING: [&str; 6] = ["valid_until", "cards", "plate", "phone", "email", "room"];
+const FIELDS_WITH_NOTHING: [&str; 8] = ["valid_until", "certificate", "cards", "pin", "plate", "phone", "email", "room"];
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct Sheet {
@@ -71,6 +71,7 @@ pub enum ListRemarkKind {
     LaterStart,
     OverruledSystem,
     SimilarDepartments,
+    MissingColumns,
 }
 
 impl ListRemarkKind {
@@ -107,6 +108,7 @@ impl fmt::Display for ListRemark {
             ListRemarkKind::LaterStart => "people who start later, but get access now; give them the status `no` until then",
             ListRemarkKind::OverruledSystem => "people of another system who get another department, until that system sets it again",
             ListRemarkKind::SimilarDepartments => "departments that access rules treat as different; use one spelling",
+            ListRemarkKind::MissingColumns => "columns of the saved mapping that the list lacks, so their fields stay as they are",
             ListRemarkKind::OwnRow => "your own roles and status stay as they are",
             ListRemarkKind::StillDeactivated => {
                 "in the list without a status or ended by a last day or another source, and still deactivated"
@@ -136,14 +138,10 @@ impl Sheet {
     /// `None` if the row has no value in a column with a meaning.
     pub fn row<'s>(&'s self, row: &'s SheetRow) -> Option<Row<'s>> {
         let field = |at: usize| self.columns.get(at)?.field.as_deref();
-        let has_value = |(field, cell): &(&str, &str)| {
-            let is_nothing = FIELDS_WITH_NOTHING.contains(field) && NOTHING.iter().any(|word| cell.eq_ignore_ascii_case(word));
-            // A dash as a status may mean "no".
-            !cell.is_empty() && (*field == "active" || !is_nothing && !cell.chars().all(|c| "-–—./? ".contains(c)))
-        };
         let cells = row.cells.iter().enumerate().filter_map(|(at, cell)| Some((field(at)?, cell.as_str())));
         let numeric = row.numeric.iter().filter_map(|at| field(*at)).collect();
-        Some(Row { number: row.number, cells: cells.filter(has_value).collect(), numeric }).filter(|row| !row.cells.is_empty())
+        Some(Row { number: row.number, cells: cells.filter(|(field, cell)| has_value(field, cell)).collect(), numeric })
+            .filter(|row| !row.cells.is_empty())
     }
 
     /// Those about the file, and the columns that have values but no meaning. One without a heading is named by its number.
@@ -176,6 +174,13 @@ impl<'s> Row<'s> {
             [name, first, last] => name.or(first).or(last),
         }
     }
+}
+
+pub(crate) fn has_value(field: &str, cell: &str) -> bool {
+    let is_nothing = FIELDS_WITH_NOTHING.contains(&field) && NOTHING.iter().any(|word| cell.eq_ignore_ascii_case(word));
+    let is_dash = cell.chars().all(|c| "-–—./? ".contains(c));
+    // A dash as a status may mean "no".
+    !cell.is_empty() && (field == "active" || !(is_nothing || is_dash))
 }
 
 /// The name and the address in `Vera Vogel <vera@example.com>` or `mailto:vera@example.com`. Any other text is the address.

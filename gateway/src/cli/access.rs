@@ -150,7 +150,9 @@ const RULES: [Column<AccessRuleRow>; 6] = [
     ("WHO", |rule| {
         let groups = rule.groups.iter().map(|group| format!("group {}", group.id));
         let departments = rule.departments.iter().map(|name| format!("department {name}"));
-        some(rule.everybody.then(|| "everybody".to_owned()).into_iter().chain(groups).chain(departments).chain(ids(&rule.people)))
+        let who =
+            some(rule.everybody.then(|| "everybody".to_owned()).into_iter().chain(groups).chain(departments).chain(ids(&rule.people)));
+        if rule.attributes.is_empty() { who } else { format!("{who}; only with {}", cell(&rule.attributes.join(", "))) }
     }),
     ("WHERE", |rule| some(rule.areas.iter().map(|area| format!("area {area}")).chain(ids(&rule.doors)))),
     ("SCHEDULE", |rule| id(&rule.schedule)),

@@ -33,8 +33,8 @@ pub enum PersonCommand {
     },
     /// Declare the people in a spreadsheet (.xlsx), a CSV or a JSON file.
     ///
-    /// The file needs a column with the e-mail address. Name, Phone, Roles, Cards, Plate, Department, Access groups and Active are
-    /// optional. What a row does not state stays as it is.
+    /// The file needs a column with the employee number, the user id or the e-mail address. What a row does not state stays as it is. A
+    /// mapping that was saved on the page for imports applies here too.
     Import(person_list::ImportArgs),
     /// Write all people to a spreadsheet (.xlsx) or CSV file. For the data of one person, use `spalla person data`.
     Export {

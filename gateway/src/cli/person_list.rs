@@ -9,13 +9,15 @@ use anyhow::{Context, Result, bail};
 use serde_json::json;
 use spalla_api::access::rules::{AccessGroupQuery, ListAccessGroups};
 use spalla_api::lists::{ListRemarkKind, Sheet};
+use spalla_api::people::import::mapping::{self, ATTRIBUTE_PREFIX, CERTIFICATE_PREFIX, MappingProblem};
 use spalla_api::people::import::{COLUMNS, Effect, Import, MarkedRows, Names, Plan, Planned, RefusedRow, documents, refused_rows};
 use spalla_api::people::sessions::{ListRoles, WhoAmI};
-use spalla_api::resources::apply::{AppliedResources, ApplyQuery, ApplyResources, DeclaredPerson, ListResources};
+use spalla_api::resources::apply::{AppliedResources, ApplyQuery, ApplyResources, DeclaredPerson, DeclaredResources, ListResources};
 use spalla_api::{ApiError, ErrorCode, PageQuery};
 use spalla_shared::time::Timestamp;
 use spalla_systems::table_export::{Format, push_csv, workbook};
 use spalla_systems::workbook::ListOptions;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -28,10 +30,14 @@ const MISSING_NAMED_MAX: usize = 20;
 pub struct ImportArgs {
     #[command(flatten)]
     list: ListFile,
-    /// What a column means: 'Key fob=cards', or 'Role=' to ignore it. Fields: id, name, first_name, last_name, phone, roles, cards, plate,
-    /// department, access_groups, active, blocked, valid_until.
+    /// What a column means: 'Key fob=cards', or 'Role=' to ignore it. Fields: id, email, name, first_name, last_name, phone, roles, cards,
+    /// facility_code, plate, department, access_groups, active, blocked, valid_until, attribute, certificate. Columns with one field are
+    /// joined.
     #[arg(long, value_name = "HEADING=FIELD", value_parser = column)]
     column: Vec<(String, Option<&'static str>)>,
+    /// Whether people with this status have access: 'Leave of absence=no'.
+    #[arg(long, value_name = "WORD=yes|no", value_parser = status)]
+    status: Vec<(String, bool)>,
     /// Deactivate the people who are not in the list, except for you, operators, kiosks, displays, and the people of feeds and SCIM.
     #[arg(long)]
     prune: bool,
@@ -45,10 +51,17 @@ pub struct ImportArgs {
 
 fn column(text: &str) -> Result<(String, Option<&'static str>), String> {
     let (heading, field) = text.rsplit_once('=').ok_or("write HEADING=FIELD, such as 'Key fob=cards'")?;
-    let fields = COLUMNS.map(|(field, _)| field);
-    match fields.into_iter().find(|known| *known == field) {
+    let fields = Vec::from_iter(mapping::fields());
+    match fields.iter().copied().find(|known| *known == field) {
         None if !field.is_empty() => Err(format!("there is no field `{field}`; there are: {}", fields.join(", "))),
         found => Ok((heading.into(), found)),
+    }
+}
+
+fn status(text: &str) -> Result<(String, bool), String> {
+    match text.rsplit_once('=') {
+        Some((word, choice @ ("yes" | "no"))) => Ok((word.trim().to_lowercase(), choice == "yes")),
+        _ => Err("write WORD=yes or WORD=no, such as 'Leave of absence=no'".into()),
     }
 }
 
@@ -56,7 +69,10 @@ fn column(text: &str) -> Result<(String, Option<&'static str>), String> {
 pub async fn import(client: &Client, args: &ImportArgs, json: bool) -> Result<ExitCode> {
     let (list, dry_run) = (&args.list, args.list.dry_run);
     let marked_rows = args.marked_rows.as_deref().and_then(MarkedRows::parse).or((!args.prune).then_some(MarkedRows::Restrict));
-    let mut plan = plan(client, &read(args)?, args.prune, marked_rows).await?;
+    let mut sheet = read(args)?;
+    let declared = client.call(ListResources {}).await?.data;
+    let statuses = map_columns(&mut sheet, &declared, args)?;
+    let mut plan = plan(client, &declared, (&sheet, &statuses), args.prune, marked_rows).await?;
     if !plan.problems.is_empty() {
         bail!(refusal(list, ErrorCode::Invalid, 0, &describe(&plan.problems)));
     }
@@ -100,10 +116,6 @@ fn read(ImportArgs { list, column, prune, .. }: &ImportArgs) -> Result<Sheet, Cl
     let options =
         ListOptions { chosen: column, sheet: list.sheet.as_deref(), encoding: list.encoding.as_deref(), ..ListOptions::default() };
     let sheet = spalla_node::lists::read(list.read()?.into(), &COLUMNS, options).map_err(|cause| list.unreadable(cause))?;
-    if sheet.heading("id").is_none() {
-        let headings = sheet.columns.iter().map(|column| &*column.heading).collect::<Vec<_>>().join(", ");
-        return Err(list.unreadable(format!("it has no column `Email`; its columns are {headings}. Choose one with --column 'HEADING=id'")));
-    }
     match sheet.remarks.iter().find(|remark| *prune && remark.kind == ListRemarkKind::IgnoredSheets) {
         Some(other) => {
             Err(list.unreadable(format!("--prune would miss the people in {}; name the complete list with --sheet", other.about)))
@@ -112,8 +124,34 @@ fn read(ImportArgs { list, column, prune, .. }: &ImportArgs) -> Result<Sheet, Cl
     }
 }
 
-async fn plan(client: &Client, sheet: &Sheet, prunes: bool, marked_rows: Option<MarkedRows>) -> Result<Plan> {
-    let declared = client.call(ListResources {}).await?.data;
+/// Returns the meaning of the status words.
+fn map_columns(sheet: &mut Sheet, declared: &DeclaredResources, args: &ImportArgs) -> Result<BTreeMap<String, bool>, CliError> {
+    mapping::complete(sheet);
+    let mut statuses = BTreeMap::new();
+    if let Some(saved) = declared.people_list.as_ref().filter(|saved| mapping::is_for(saved, sheet)) {
+        mapping::restore(sheet, saved);
+        statuses.extend(saved.statuses.iter().map(|(word, has_access)| (word.to_lowercase(), *has_access)));
+    }
+    mapping::choose(sheet, &Vec::from_iter(args.column.iter().map(|(heading, field)| (heading.as_str(), field.unwrap_or_default()))));
+    statuses.extend(args.status.iter().cloned());
+    let cause = match mapping::check(sheet) {
+        Ok(()) => return Ok(statuses),
+        Err(MappingProblem::NoKey) => {
+            let headings = sheet.columns.iter().map(|column| &*column.heading).collect::<Vec<_>>().join(", ");
+            format!("it has no column `Email` or `Employee number`; its columns are {headings}. Choose one with --column 'HEADING=id'")
+        }
+        Err(MappingProblem::Twice(first, second)) => format!("the columns `{first}` and `{second}` cannot be joined; choose one of them"),
+    };
+    Err(args.list.unreadable(cause))
+}
+
+async fn plan(
+    client: &Client,
+    declared: &DeclaredResources,
+    (sheet, statuses): (&Sheet, &BTreeMap<String, bool>),
+    prunes: bool,
+    marked_rows: Option<MarkedRows>,
+) -> Result<Plan> {
     if prunes && declared.people_of_systems.is_none() {
         bail!(CliError::new(ErrorCode::Unsupported, "--prune needs the permission `people`, and a gateway newer than 0.1.0"));
     }
@@ -130,7 +168,7 @@ async fn plan(client: &Client, sheet: &Sheet, prunes: bool, marked_rows: Option<
     let me: serde_json::Value = client.call_as(WhoAmI {}).await?;
     let caller = me["data"]["person"].as_str();
     let now = Timestamp(std::time::UNIX_EPOCH.elapsed()?.as_millis().try_into()?);
-    Ok(Import { declared: &declared, roles, groups, caller, usual_role: None, accepts_unknown_roles: true, prunes, marked_rows, now }
+    Ok(Import { declared, statuses, roles, groups, caller, usual_role: None, accepts_unknown_roles: true, prunes, marked_rows, now }
         .plan(sheet))
 }
 
@@ -197,16 +235,24 @@ fn describe(rows: &[RefusedRow]) -> String {
     rows.iter().map(line).collect::<Vec<_>>().join("\n")
 }
 
+/// The e-mail address, if it is not the id.
+fn address(person: &DeclaredPerson) -> Option<&String> {
+    person.contact.as_ref()?.get("email").filter(|address| address.contains('@') && !address.eq_ignore_ascii_case(&person.id))
+}
+
 /// Writes a file that [`import`] reads.
 pub async fn export(client: &Client, file: &Path, json: bool) -> Result<ExitCode> {
     let people = client.call(ListResources {}).await?.data.people;
+    let has_addresses = people.iter().any(|person| address(person).is_some());
+    let attributes: BTreeSet<&String> = people.iter().flat_map(|person| person.attributes.iter().flat_map(BTreeMap::keys)).collect();
+    let certificates: BTreeSet<&String> = people.iter().flat_map(|person| person.certificates.keys()).collect();
     let row = |person: &DeclaredPerson| {
         let active = if person.active == Some(false) { "no" } else { "yes" };
         let contact = |key: &str| person.contact.as_ref().and_then(|contact| contact.get(key)).cloned().unwrap_or_default();
         let (roles, cards) = (person.roles.join(", "), person.cards.join(", "));
         let (department, groups) =
             (person.department.clone().unwrap_or_default(), person.access_groups.clone().unwrap_or_default().join(", "));
-        vec![
+        let mut cells = vec![
             person.id.clone(),
             person.name.clone(),
             contact("phone"),
@@ -217,9 +263,17 @@ pub async fn export(client: &Client, file: &Path, json: bool) -> Result<ExitCode
             department,
             groups,
             person.valid_until.clone().unwrap_or_default(),
-        ]
+        ];
+        cells.extend(has_addresses.then(|| address(person).cloned().unwrap_or_default()));
+        cells.extend(attributes.iter().map(|name| person.attributes.as_ref().and_then(|own| own.get(*name)).cloned().unwrap_or_default()));
+        cells.extend(certificates.iter().map(|name| person.certificates.get(*name).cloned().unwrap_or_default()));
+        cells
     };
-    let header = ["Email", "Name", "Phone", "Roles", "Cards", "Plate", "Active", "Department", "Access groups", "Valid until"];
+    let mut named = Vec::from_iter(has_addresses.then(|| "Contact email".to_owned()));
+    named.extend(attributes.iter().map(|name| format!("{ATTRIBUTE_PREFIX}{name}")));
+    named.extend(certificates.iter().map(|name| format!("{CERTIFICATE_PREFIX}{name}")));
+    let mut header = vec!["Email", "Name", "Phone", "Roles", "Cards", "Plate", "Active", "Department", "Access groups", "Valid until"];
+    header.extend(named.iter().map(String::as_str));
     let rows: Vec<Vec<String>> = people.iter().map(row).collect();
     let bytes = match Format::parse(&file.extension().unwrap_or_default().to_string_lossy().to_lowercase()) {
         Some(Format::Csv) => {

@@ -71,6 +71,8 @@ mod passkeys;
 mod people;
 mod people_import;
 mod people_invitations;
+mod person_pairs;
+mod person_photo;
 mod person_roles;
 mod person_suggestions;
 mod pools;
@@ -189,6 +191,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(passkeys::routes())
         .merge(people::routes())
         .merge(people_import::routes())
+        .merge(person_photo::routes())
         .merge(people_invitations::routes())
         .merge(pools::routes())
         .merge(requests::routes())

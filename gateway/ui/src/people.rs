@@ -4,7 +4,7 @@ use super::client::Client;
 use super::error::ApiRefusal;
 use super::form_responses::At;
 use super::forms::given;
-use super::{PageError, Ui, concurrent_edits, person_roles, segment};
+use super::{PageError, Ui, concurrent_edits, person_pairs, person_roles, segment};
 use axum::Router;
 use axum::extract::{Form, Path, Query};
 use axum::http::StatusCode;
@@ -66,7 +66,7 @@ struct Person {
     active: Option<bool>,
     #[serde(skip)]
     version: Option<String>,
-    /// What the form does not show, such as certificates, stays as it is.
+    /// What the form does not show, such as access groups, stays as it is.
     #[serde(flatten)]
     other: Map<String, Value>,
 }
@@ -90,6 +90,8 @@ impl Person {
             cards: self.cards.join(", "),
             department: Some(self.other.get("department").and_then(Value::as_str).unwrap_or_default().into()),
             valid_until: Some(self.other.get("valid_until").and_then(Value::as_str).unwrap_or_default().into()),
+            attributes: Some(person_pairs::to_text(self.other.get("attributes"))),
+            certificates: Some(person_pairs::to_text(self.other.get("certificates"))),
             ..PersonForm::default()
         };
         PersonForm { opened: concurrent_edits::opened(&form), ..form }
@@ -105,6 +107,11 @@ impl Person {
         for (key, text) in [("department", &form.department), ("valid_until", &form.valid_until)] {
             if let Some(text) = text.as_deref().map(str::trim).filter(|text| !text.is_empty() || self.other.contains_key(key)) {
                 self.other.insert(key.into(), json!(text));
+            }
+        }
+        for (key, text) in [("attributes", &form.attributes), ("certificates", &form.certificates)] {
+            if let Some(text) = text.as_deref().filter(|text| !text.is_empty() || self.other.contains_key(key)) {
+                self.other.insert(key.into(), person_pairs::to_object(text));
             }
         }
         for (name, text) in [("email", &form.email), ("phone", &form.phone)] {
@@ -125,6 +132,13 @@ async fn show(client: Client, Path(person): Path<String>) -> Result<Response, Pa
     person_page(&client, &person, Value::Null, None).await
 }
 
+pub(crate) async fn page_with_problem(client: &Client, id: &str, problem: Value) -> Result<Response, PageError> {
+    let refused = (Person::read(client, id).await?.form(), Refusal { problem: Some(problem), ..Refusal::default() });
+    let mut page = person_page(client, id, Value::Null, Some(refused)).await?;
+    page.extensions_mut().insert(At(format!("/people/{}", segment(id))));
+    Ok(page)
+}
+
 /// `invitation`: a one-time login code, which is shown only once, or what became of a mail with one.
 async fn person_page(client: &Client, id: &str, invitation: Value, refused: Option<(PersonForm, Refusal)>) -> Result<Response, PageError> {
     let person = if id == "new" { Person::default() } else { Person::read(client, id).await? };
@@ -136,6 +150,8 @@ async fn person_page(client: &Client, id: &str, invitation: Value, refused: Opti
         json!({ "person": person, "is_new": id == "new", "roles": roles, "invitation": invitation, "why": why, "problem": why.problem });
     let mut values = values;
     values["form"] = json!(form);
+    values["attributes"] = json!(person_pairs::rows(form.attributes.as_deref()));
+    values["certificates"] = json!(person_pairs::rows(form.certificates.as_deref()));
     values["sources"] = if id == "new" { Value::Null } else { sources(client, id).await? };
     values["badges"] = if id == "new" { Value::Null } else { super::badges::of_person(client, id).await? };
     values["revocations"] = if id == "new" { Value::Null } else { super::blocks::of_person(client, id).await? };
@@ -168,6 +184,9 @@ struct PersonForm {
     cards: String,
     department: Option<String>,
     valid_until: Option<String>,
+    /// See [`person_pairs`].
+    attributes: Option<String>,
+    certificates: Option<String>,
     is_new: String,
     /// Not empty: roles that are not declared are meant as they are.
     new_roles: String,
@@ -196,6 +215,7 @@ impl PersonForm {
     /// The boxes and the text of other roles become one list. What the person had keeps its order, so that it does not count as changed.
     fn read(fields: Vec<(String, String)>) -> Result<Self, PageError> {
         let ticked = person_roles::ticked(&fields);
+        let [attributes, certificates] = ["attributes", "certificates"].map(|key| person_pairs::read(&fields, key));
         let texts: Map<String, Value> = fields.into_iter().map(|(name, text)| (name, json!(text))).collect();
         let form = Self::deserialize(Value::Object(texts)).map_err(|error| PageError::Internal(format!("cannot read a form: {error}")))?;
         let opened: Value = serde_json::from_str(&form.opened).unwrap_or_default();
@@ -203,7 +223,7 @@ impl PersonForm {
         let others = form.roles().into_iter().filter(|role| !ticked.iter().any(|own| own == role));
         let mut roles: Vec<&str> = ticked.iter().map(String::as_str).chain(others).collect();
         roles.sort_by_key(|role| before.iter().position(|own| own == role).unwrap_or(usize::MAX));
-        Ok(Self { roles: roles.join(", "), ..form })
+        Ok(Self { roles: roles.join(", "), attributes, certificates, ..form })
     }
 }
 

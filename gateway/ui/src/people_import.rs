@@ -17,12 +17,15 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use spalla_api::access::rules::{AccessGroupQuery, ListAccessGroups};
 use spalla_api::content::File;
-use spalla_api::lists::Sheet;
+use spalla_api::lists::{ListRemarkKind, Sheet};
+use spalla_api::people::import::mapping::{self, MappingProblem};
 use spalla_api::people::import::{
-    self, COLUMNS, Effect, Import, MarkedRows, Names, PeopleSheetQuery, Plan, ReadPeopleSheet, RefusedRow, RowProblem, SHEET_ROWS_MAX,
+    self, Effect, Import, MarkedRows, Names, PeopleSheetQuery, Plan, ReadPeopleSheet, RefusedRow, RowProblem, SHEET_ROWS_MAX,
+    SavePeopleList,
 };
-use spalla_api::resources::apply::{ApplyQuery, ApplyResources, ListResources};
+use spalla_api::resources::apply::{ApplyQuery, ApplyResources, DeclaredResources, ListResources};
 use spalla_api::{BODY_SIZE_MAX, ErrorCode};
+use spalla_shared::resource::PeopleList;
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;
 
@@ -30,6 +33,8 @@ use std::collections::BTreeMap;
 const PREVIEW_LEN: usize = 200;
 /// Rows whose problem is shown. All are counted.
 const PROBLEMS_LEN: usize = 50;
+/// Status words that get a choice. A column with more is no status.
+const STATUS_WORDS_MAX: usize = 30;
 /// For new people whose row has no role, unless another one is chosen.
 const USUAL_ROLE: &str = "host";
 
@@ -46,40 +51,95 @@ async fn file_page(client: &Client, guide: &Guide, why: Option<String>) -> Resul
     client.page("pages/people_import.html", values).await
 }
 
-/// Fields: `file` with `worksheet`, or `sheet` with `column.POSITION`, `role`, `prune`, `marked`, `previewed` and `action`.
+/// What the person who imports has chosen, apart from the meaning of the columns.
+#[derive(Default)]
+struct Choices {
+    role: String,
+    marked: String,
+    prunes: bool,
+    statuses: BTreeMap<String, bool>,
+}
+
+impl Choices {
+    /// For a file that was just read: the saved mapping if it is for this list.
+    fn suggest(sheet: &mut Sheet, saved: Option<&PeopleList>) -> Self {
+        let saved = saved.filter(|saved| mapping::is_for(saved, sheet));
+        match saved {
+            Some(saved) => mapping::restore(sheet, saved),
+            None => mapping::suggest_attributes(sheet),
+        }
+        Self { role: USUAL_ROLE.into(), statuses: saved_statuses(saved), ..Self::default() }
+    }
+
+    fn read(form: &Upload, sheet: &mut Sheet, saved: Option<&PeopleList>) -> Self {
+        for (at, column) in sheet.columns.iter_mut().enumerate() {
+            let chosen = form.text(&format!("column.{at}"));
+            column.field = mapping::fields().find(|field| *field == chosen).map(Into::into);
+        }
+        let mut statuses = saved_statuses(saved.filter(|saved| mapping::is_for(saved, sheet)));
+        for status in mapping::status_words(sheet, &statuses) {
+            if let choice @ ("yes" | "no") = form.text(&status_field(&status.key)).as_str() {
+                statuses.insert(status.key, choice == "yes");
+            }
+        }
+        Self { role: form.text("role"), marked: form.text("marked"), prunes: !form.text("prune").is_empty(), statuses }
+    }
+}
+
+fn saved_statuses(saved: Option<&PeopleList>) -> BTreeMap<String, bool> {
+    saved.into_iter().flat_map(|saved| &saved.statuses).map(|(word, has_access)| (word.to_lowercase(), *has_access)).collect()
+}
+
+/// Named by the word, because the column for the status can change between two previews.
+fn status_field(key: &str) -> String {
+    format!("status.{}", hex::encode(key))
+}
+
+/// Fields: `file` with `worksheet`, or `sheet` with `column.POSITION`, `status.WORD`, `role`, `prune`, `marked`, `remember`, `previewed`
+/// and `action`.
 async fn submit(client: Client, Query(guide): Query<Guide>, form: Multipart) -> Result<Response, PageError> {
     let form = Upload::read(form).await?;
     let query = PeopleSheetQuery { sheet: form.exact_text("worksheet") };
-    let (sheet, role) = match (form.file("file"), serde_json::from_str::<Sheet>(&form.text("sheet"))) {
-        (Some(file), _) => match client.call(ReadPeopleSheet { query, body: File(file) }).await {
-            Ok(read) => (read.data, USUAL_ROLE.to_owned()),
-            Err(refusal) if refusal.code == ErrorCode::Invalid => return file_page(&client, &guide, Some(refusal.message)).await,
-            Err(refusal) => return Err(refusal.into()),
-        },
+    let declared = client.call(ListResources {}).await?.data;
+    let saved = declared.people_list.as_ref();
+    let (choices, remembers, sheet) = match (form.file("file"), serde_json::from_str::<Sheet>(&form.text("sheet"))) {
+        (Some(file), _) => {
+            let mut sheet = match client.call(ReadPeopleSheet { query, body: File(file) }).await {
+                Ok(read) => read.data,
+                Err(refusal) if refusal.code == ErrorCode::Invalid => return file_page(&client, &guide, Some(refusal.message)).await,
+                Err(refusal) => return Err(refusal.into()),
+            };
+            let choices = Choices::suggest(&mut sheet, saved);
+            // Another list, or an extract, must not replace the mapping that a nightly import relies on.
+            let is_whole = sheet.remarks.iter().all(|remark| remark.kind != ListRemarkKind::MissingColumns);
+            (choices, saved.is_none_or(|saved| is_whole && mapping::is_for(saved, &sheet)), sheet)
+        }
         (None, Ok(mut sheet)) if (1..=SHEET_ROWS_MAX).contains(&sheet.rows.len()) => {
-            for (at, column) in sheet.columns.iter_mut().enumerate() {
-                column.field = crate::forms::given(&form.text(&format!("column.{at}")));
-            }
-            (sheet, form.text("role"))
+            (Choices::read(&form, &mut sheet, saved), !form.text("remember").is_empty(), sheet)
         }
         (None, _) => return file_page(&client, &guide, Some(translations::text(&client.language, "import-why-empty", &[]))).await,
     };
-    let fields: Vec<Option<&'static str>> = sheet
-        .columns
-        .iter()
-        .map(|column| COLUMNS.iter().map(|(field, _)| *field).find(|field| column.field.as_deref() == Some(field)))
-        .collect();
-    let (why, prunes) = (mapping_problem(&fields), !form.text("prune").is_empty());
-    let marked = form.text("marked");
-    let mut plan = if why.is_none() { plan(&client, &sheet, &role, prunes, MarkedRows::parse(&marked)).await? } else { Plan::default() };
+    let why = mapping::check(&sheet).err().map(|problem| match problem {
+        MappingProblem::NoKey => translations::text(&client.language, "import-why-no-id", &[]),
+        MappingProblem::Twice(first, second) => {
+            translations::text(&client.language, "import-why-twice", &[("first", first), ("second", second)])
+        }
+    });
+    let mut plan = if why.is_none() { plan(&client, &declared, &sheet, &choices).await? } else { Plan::default() };
+    let words = mapping::status_words(&sheet, &choices.statuses);
     // Only what was previewed is imported, and only those go who were named.
-    let choices = hex::encode(Sha256::digest(json!([fields, role, marked, prunes.then_some(&plan.missing)]).to_string()));
-    let is_confirmed = form.text("action") == "import" && form.text("previewed") == choices;
+    let decided = json!([sheet.columns, words, choices.role, choices.marked, choices.prunes.then_some(&plan.missing)]);
+    let previewed = hex::encode(Sha256::digest(decided.to_string()));
+    let is_confirmed = form.text("action") == "import" && form.text("previewed") == previewed;
     let (mut problem, mut findings) = (Value::Null, Vec::new());
     if !plan.people.is_empty() && plan.problems.is_empty() {
         let query = ApplyQuery { dry_run: !is_confirmed, reason: "import".into(), emergency: None };
         match client.call(ApplyResources { query, body: import::documents(&plan.people) }).await {
-            Ok(applied) if is_confirmed => return imported(&client, &guide, settings::is_pending(&applied.data)).await,
+            Ok(applied) if is_confirmed => {
+                let body = mapping::to_saved(&sheet, &choices.statuses);
+                let is_saved = !remembers || saved == Some(&body) || client.call(SavePeopleList { body }).await.is_ok();
+                return imported(&client, &guide, settings::is_pending(&applied.data), is_saved).await;
+            }
             Ok(checked) => {
                 plan.correct(&checked.data);
                 findings.extend(checked.data.findings.into_iter().take(PROBLEMS_LEN));
@@ -90,22 +150,32 @@ async fn submit(client: Client, Query(guide): Query<Guide>, form: Multipart) -> 
             },
         }
     }
-    let examples =
-        |at: usize| sheet.rows.iter().filter_map(|row| row.cells.get(at)).filter(|cell| !cell.is_empty()).take(2).collect::<Vec<_>>();
-    let columns: Vec<Value> = (sheet.columns.iter().zip(&fields).enumerate())
-        .map(|(at, (column, field))| json!({ "heading": column.heading, "field": field, "examples": examples(at) }))
-        .collect();
+    let status = |status: &mapping::StatusWord| json!({ "name": status_field(&status.key), "status": status });
+    let statuses: Vec<Value> = words.iter().take(STATUS_WORDS_MAX).map(status).collect();
     let values = json!({
-        "sheet": json!(sheet).to_string(), "columns": columns, "fields": COLUMNS.map(|(field, _)| field), "role": role, "previewed": choices,
+        "sheet": json!(sheet).to_string(), "head": { "columns": sheet.columns, "rows": [examples(&sheet, 0), examples(&sheet, 1)] },
+        "fields": Vec::from_iter(mapping::fields()), "statuses": statuses, "role": choices.role, "previewed": previewed,
         "roles": person_roles::known(&client).await?, "why": why, "problem": problem, "plan": summary(plan, &client.language),
-        "is_outdated": form.text("action") == "import" && !is_confirmed, "marked": marked, "other_sheets": sheet.other_sheets,
-        "prunes": prunes, "findings": findings, "query": guide.query(), "guide": guide.values(&client, Step::People).await,
+        "is_outdated": form.text("action") == "import" && !is_confirmed, "marked": choices.marked, "other_sheets": sheet.other_sheets,
+        "prunes": choices.prunes, "remembers": remembers, "findings": findings, "query": guide.query(),
+        "guide": guide.values(&client, Step::People).await,
     });
     client.page("pages/people_import_preview.html", values).await
 }
 
-async fn imported(client: &Client, guide: &Guide, is_pending: bool) -> Result<Response, PageError> {
-    let done = if is_pending { "settings-pending" } else { "people-imported" };
+/// A row with the first or second value of each column.
+fn examples(sheet: &Sheet, number: usize) -> Value {
+    let example = |at: usize| sheet.rows.iter().filter_map(|row| row.cells.get(at)).filter(|cell| !cell.is_empty()).nth(number);
+    json!({ "cells": Vec::from_iter((0..sheet.columns.len()).map(example)) })
+}
+
+/// `is_saved`: the mapping. A mesh with older gateways refuses it.
+async fn imported(client: &Client, guide: &Guide, is_pending: bool, is_saved: bool) -> Result<Response, PageError> {
+    let done = match (is_pending, is_saved) {
+        (true, _) => "settings-pending",
+        (false, true) => "people-imported",
+        (false, false) => "people-imported-unsaved",
+    };
     match !is_pending && client.me().await?.has_mail_server {
         true => Ok(steps::with_notice(&format!("/people/invite{}", guide.query()), done)),
         false if guide.is_on() => steps::onward(client, Step::People, done).await,
@@ -113,33 +183,23 @@ async fn imported(client: &Client, guide: &Guide, is_pending: bool) -> Result<Re
     }
 }
 
-/// The key of a message.
-fn mapping_problem(fields: &[Option<&str>]) -> Option<&'static str> {
-    let count = |field: &str| fields.iter().filter(|own| **own == Some(field)).count();
-    match count("id") {
-        0 => Some("import-why-no-id"),
-        _ if fields.iter().flatten().any(|field| count(field) > 1) => Some("import-why-twice"),
-        _ => None,
-    }
-}
-
-async fn plan(client: &Client, sheet: &Sheet, role: &str, prunes: bool, marked_rows: Option<MarkedRows>) -> Result<Plan, ApiRefusal> {
-    let declared = client.call(ListResources {}).await?.data;
+async fn plan(client: &Client, declared: &DeclaredResources, sheet: &Sheet, choices: &Choices) -> Result<Plan, ApiRefusal> {
     let roles = Names::new(person_roles::known(client).await?.into_iter().map(|role| (role.name, role.title)));
     let groups =
         |after| ListAccessGroups { query: AccessGroupQuery { limit: Some(ROWS_PER_REQUEST), after, ..AccessGroupQuery::default() } };
     let groups = Names::new(client.all(groups).await?.data.into_iter().map(|group| (group.name, group.title)));
-    let (me, usual_role) = (client.me().await?.person, Some(role).filter(|role| !role.is_empty()));
+    let (me, usual_role) = (client.me().await?.person, Some(choices.role.as_str()).filter(|role| !role.is_empty()));
     let now = Timestamp(jiff::Timestamp::now().as_millisecond());
     Ok(Import {
-        declared: &declared,
+        declared,
         roles,
         groups,
         caller: me.as_deref(),
         usual_role,
         accepts_unknown_roles: false,
-        prunes,
-        marked_rows,
+        prunes: choices.prunes,
+        marked_rows: MarkedRows::parse(&choices.marked),
+        statuses: &choices.statuses,
         now,
     }
     .plan(sheet))
@@ -165,6 +225,7 @@ fn in_words(language: &str, problem: RowProblem) -> String {
     let (key, value) = match problem {
         RowProblem::NoId => ("import-row-no-id", String::new()),
         RowProblem::BadId(id) => ("import-row-bad-id", id),
+        RowProblem::BadAddress(text) => ("import-row-address", text),
         RowProblem::Card(card) => return translations::text(language, "person-card-mangled", &[("card", card.text)]),
         RowProblem::BadStatus(text) => ("import-row-status", text),
         RowProblem::BadDay(text) => ("import-row-day", text),
@@ -181,16 +242,4 @@ fn in_words(language: &str, problem: RowProblem) -> String {
         RowProblem::Twice(row) => ("import-row-twice", row.to_string()),
     };
     translations::text(language, key, &[("value", value)])
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn each_field_has_at_most_one_column() {
-        assert_eq!(mapping_problem(&[Some("name"), None, None]), Some("import-why-no-id"));
-        assert_eq!(mapping_problem(&[Some("id"), Some("cards"), Some("cards")]), Some("import-why-twice"));
-        assert_eq!(mapping_problem(&[Some("id"), None, None]), None);
-    }
 }

@@ -283,6 +283,7 @@ fn fire_timer(interpreter: &mut Interpreter, timer: Timer) {
         TimerKind::AreaAnswerDue { question } => control::resume_decision(interpreter.context, &question, None),
         TimerKind::TokenReview => identity::token_expiry::review(interpreter.context),
         TimerKind::LastDayReview => lifecycle::review_last_days(interpreter.context),
+        TimerKind::CertificateReview => crate::people::certificate_expiry::handle_due(interpreter.context, timer.due),
         TimerKind::WorkItemDue { item } => crate::work::escalation::handle_due(interpreter.context, &item),
         TimerKind::StandInReview { emergency } => emergencies::plans::stand_in::handle_due(interpreter.context, &emergency),
         TimerKind::RollCallExpiry => muster::handle_expiry(interpreter.context),

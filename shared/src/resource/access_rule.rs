@@ -1,12 +1,12 @@
 //! An access rule: who may pass where and when, or must not. `spalla_engine::doors::rules` decides with them.
 
-use super::Declaration;
+use super::{Declaration, Person};
 use crate::flow::Diagnostic;
 use crate::id::{AreaName, DeviceId, PersonId};
 use crate::time_zone::WallTime;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -31,6 +31,9 @@ pub struct AccessRule {
     /// Upper and lower case of ASCII letters are alike.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub departments: BTreeSet<Arc<str>>,
+    /// Narrows what the keys above select. It never adds anybody, so a rule that loses its last person applies to no one.
+    #[serde(default, skip_serializing_if = "AttributeFilter::is_empty")]
+    pub attributes: AttributeFilter,
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub doors: BTreeSet<DeviceId>,
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
@@ -44,6 +47,31 @@ pub struct AccessRule {
     /// The last day, or the time at which it ends.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub valid_until: Option<Arc<str>>,
+}
+
+/// For each name, a person must have one of its values.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct AttributeFilter(pub BTreeMap<Arc<str>, BTreeSet<Arc<str>>>);
+
+impl AttributeFilter {
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub fn selects(&self, person: &Person) -> bool {
+        self.0.iter().all(|(name, values)| values.iter().any(|value| person.has_attribute(name, value)))
+    }
+
+    /// Whether it certainly selects everybody whom `other` selects.
+    pub fn contains(&self, other: &Self) -> bool {
+        self.0.iter().all(|(name, values)| other.0.get(name).is_some_and(|others| others.is_subset(values)))
+    }
+
+    /// One text for each name: `Shift: Late / Night`.
+    pub fn texts(&self) -> impl Iterator<Item = String> {
+        self.0.iter().map(|(name, values)| format!("{name}: {}", values.iter().map(AsRef::as_ref).collect::<Vec<&str>>().join(" / ")))
+    }
 }
 
 const DAY_MS: i64 = 86_400_000;

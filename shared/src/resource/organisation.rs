@@ -3,6 +3,7 @@
 
 use super::Declaration;
 use super::identity_provider::IdentityProvider;
+use super::people_list::PeopleList;
 use super::picture::Picture;
 use crate::flow::Diagnostic;
 use crate::outside_text::{Edit, Texts};
@@ -47,6 +48,8 @@ pub struct Organisation {
     pub single_sign_on: Option<IdentityProvider>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backups: Option<BackupSchedule>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub people_list: Option<PeopleList>,
 }
 
 /// Gateways make one backup each day, into a folder of their own.
@@ -157,6 +160,7 @@ impl Organisation {
             mail: self.mail.or(current.mail),
             single_sign_on: self.single_sign_on.or(current.single_sign_on),
             backups: self.backups.or(current.backups),
+            people_list: self.people_list.or(current.people_list),
         }
     }
 
@@ -189,6 +193,10 @@ impl Organisation {
         }
         if self.backups.as_ref().is_some_and(|backups| !BACKUPS_KEPT.contains(&backups.keep)) {
             return refuse("backups.keep", format!("must be from {} to {}", BACKUPS_KEPT.start(), BACKUPS_KEPT.end()));
+        }
+        if self.people_list.as_ref().is_some_and(|list| !list.is_within_limits()) {
+            let (entries, len) = (PeopleList::ENTRIES_MAX, PeopleList::TEXT_LEN_MAX);
+            return refuse("people_list", format!("can have {entries} columns and {entries} status words, of at most {len} characters"));
         }
         self.mail.as_ref().map_or(Ok(()), MailServer::check)
     }

@@ -1,6 +1,6 @@
 //! A person, with roles, contact data and cards.
 
-use super::Declaration;
+use super::{Declaration, FileId};
 use crate::id::{PersonId, RoleName};
 use crate::outside_text::{Edit, Texts};
 use serde::{Deserialize, Serialize};
@@ -11,7 +11,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Person {
-    /// The id in `user:<id>`, usually an e-mail address.
+    /// The id in `user:<id>`: an e-mail address, a user name or an employee number.
     pub id: PersonId,
     #[serde(default)]
     pub name: Arc<str>,
@@ -37,6 +37,12 @@ pub struct Person {
     /// The last day, after which the person is deactivated: `2027-03-31`. A declaration without it keeps it; an empty one removes it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub valid_until: Option<Arc<str>>,
+    /// What the company knows about the person, such as `Shift: Night`. Access rules can ask for it. A declaration without it keeps them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub attributes: Option<BTreeMap<Arc<str>, Arc<str>>>,
+    /// A [`FileId`]. A declaration without it keeps the photo; an empty one removes it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub photo_file: Option<Arc<str>>,
 }
 
 impl Declaration for Person {
@@ -61,6 +67,8 @@ impl Person {
     pub const EXTERNAL_ID: &str = "external-id";
     /// Key among the contact data: the parts of the name as SCIM has sent them, if they do not follow from `name`.
     pub const NAME_PARTS: &str = "name-parts";
+    /// Key among the contact data: the key of the person in the lists of HR, if it is not the id.
+    pub const EMPLOYEE_NUMBER: &str = "employee-number";
 
     /// What the identity provider calls the person today. Unlike the id, it can change.
     pub fn user_name(&self) -> &str {
@@ -83,6 +91,20 @@ impl Person {
         self.valid_until.as_ref().filter(|day| !day.is_empty())
     }
 
+    /// Names with their values.
+    pub fn all_attributes(&self) -> impl Iterator<Item = (&Arc<str>, &Arc<str>)> {
+        self.attributes.iter().flatten()
+    }
+
+    /// Upper and lower case of ASCII letters are alike, as for a department.
+    pub fn has_attribute(&self, name: &str, value: &str) -> bool {
+        self.all_attributes().any(|(own_name, own_value)| own_name.eq_ignore_ascii_case(name) && own_value.eq_ignore_ascii_case(value))
+    }
+
+    pub fn photo(&self) -> Option<FileId> {
+        FileId::parse(self.photo_file.as_deref()?)
+    }
+
     /// The names of the access groups.
     pub fn groups(&self) -> impl Iterator<Item = &Arc<str>> {
         self.access_groups.iter().flatten()
@@ -100,6 +122,8 @@ impl Person {
             department: self.department.clone().or_else(|| known?.department.clone()),
             access_groups: self.access_groups.clone().or_else(|| known?.access_groups.clone()),
             valid_until: self.valid_until.clone().or_else(|| known?.valid_until.clone()),
+            attributes: self.attributes.clone().or_else(|| known?.attributes.clone()),
+            photo_file: self.photo_file.clone().or_else(|| known?.photo_file.clone()),
             ..self.clone()
         }
     }

@@ -89,7 +89,8 @@ const OTHER_KINDS: &str = "
     plain-mqtt cloud-unreachable heartbeat-failing readings-not-kept monitor-raised monitor-silent
     mail-failing mail-without-password mail-deferred mail-missing mail-overridden admitted-in-lockdown doors-not-back no-time-zone
     fire-release-outdated newer-flow newer-profile newer-connector emergency-flows passback-unconfirmed flows-stopped site-flows-stopped
-    connection-failing login-refused removals-unconfirmed token-expired token-known-to-leaver token-lacks-rights";
+    connection-failing login-refused removals-unconfirmed token-expired token-known-to-leaver token-lacks-rights
+    rule-unmatched group-unmatched role-for-everybody";
 
 fn list_kinds(rows: &[Row]) -> BTreeSet<&'static str> {
     rows.iter().flat_map(|(kinds, _)| kinds.iter().copied()).collect()

@@ -92,9 +92,9 @@ pub struct Deactivation {
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct SourcedField {
-    /// `name`, `contact`, `department`, `role`, `card`, `access-group`, `certificate` or `last-day`.
+    /// `name`, `contact`, `department`, `role`, `card`, `access-group`, `certificate`, `attribute` or `last-day`.
     pub field: String,
-    /// The channel, role, number, group or certificate.
+    /// The channel, role, number, group, certificate or attribute.
     pub key: Option<String>,
     /// The value, or the title of the group.
     pub value: String,

@@ -5,6 +5,8 @@
 //! ```
 
 mod last_days;
+pub mod mapping;
+mod named_columns;
 mod row;
 #[cfg(test)]
 mod tests;
@@ -18,9 +20,10 @@ use crate::{Data, Scope, endpoints};
 pub use row::{Names, RowProblem};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use spalla_shared::resource::{PeopleList, Person};
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use utoipa::IntoParams;
 
 endpoints! {
@@ -31,6 +34,15 @@ endpoints! {
         body: File,
         response: Data<Sheet>,
         errors: { 400: "The file cannot be read, has no rows, or has too many" },
+        access: Needs(Verb::People, Scope::Mesh),
+    }
+
+    /// Saves what the columns and the status words of the company's list mean. Later imports of a list with the same key use it.
+    SavePeopleList {
+        route: PUT "/api/v1/people-list",
+        body: PeopleList,
+        response: Data<PeopleList>,
+        errors: { 400: "It names an unknown field, or is too large" },
         access: Needs(Verb::People, Scope::Mesh),
     }
 }
@@ -48,11 +60,14 @@ pub const SHEET_ROWS_MAX: usize = 5_000;
 /// Bytes in all its cells, for the same reason.
 pub const SHEET_TEXT_LEN_MAX: usize = 2 * 1024 * 1024;
 /// Each field, and the headings that people give its column, the best one first.
-pub const COLUMNS: [(&str, &str); 13] = [
+pub const COLUMNS: [(&str, &str); 14] = [
     (
         "id",
-        "Email|Mail|Email address|E-Mail-Adresse|Work email|Business email|Primary email|User principal name|UPN|Id|User id|User|Login|User name",
+        "Employee number|Employee No|Employee ID|Emp ID|Personnel number|Staff number|Staff ID|Worker ID|Associate ID|Personalnummer|\
+         Personalnr|Email|Mail|Email address|E-Mail-Adresse|Work email|Business email|Primary email|User principal name|UPN|Id|User id|User|\
+         Login|User name",
     ),
+    ("email", "Contact email"),
     ("name", "Full name|Vollständiger Name|Name|Display name|Employee name|Anzeigename"),
     ("first_name", "First name|Given name|Vorname"),
     ("last_name", "Last name|Family name|Surname|Nachname|Familienname"),
@@ -62,7 +77,7 @@ pub const COLUMNS: [(&str, &str); 13] = [
     ("plate", "Plate|Number plate|Licence plate|License plate|Kennzeichen|Kfz-Kennzeichen"),
     ("department", "Department|Dept|Abteilung"),
     ("access_groups", "Access groups|Access group|Zutrittsgruppen|Zutrittsgruppe"),
-    ("active", "Active|Aktiv|Is active|Account enabled|Enabled|Status|Employee status"),
+    ("active", "Active|Aktiv|Is active|Account enabled|Enabled|Status|Employee status|Employment status"),
     ("blocked", "Blocked|Disabled|Suspended|Inactive|Gesperrt|Inaktiv|Deaktiviert"),
     ("valid_until", "Valid until|Valid to|Gültig bis|Last day|End date|Termination date|Leaving date|Contract end|Austritt|Austrittsdatum"),
 ];
@@ -103,6 +118,8 @@ pub struct Import<'a> {
     pub prunes: bool,
     /// `None`: such rows are refused.
     pub marked_rows: Option<MarkedRows>,
+    /// The company's own words, as in [`PeopleList::statuses`]. They take precedence over the usual ones.
+    pub statuses: &'a BTreeMap<String, bool>,
     /// For the preview of whose last day is over. The mesh decides that by its own clock.
     pub now: Timestamp,
 }
@@ -151,6 +168,7 @@ pub struct RefusedRow {
 
 impl Import<'_> {
     pub fn plan(&self, sheet: &Sheet) -> Plan {
+        let sheet = &*mapping::joined(sheet);
         let marked: HashSet<usize> = sheet.rows.iter().filter(|row| row.is_marked).map(|row| row.number).collect();
         let unclear: HashSet<usize> = sheet.rows.iter().filter(|row| row.is_unclear).map(|row| row.number).collect();
         let choice = |number: usize| match () {
@@ -159,15 +177,16 @@ impl Import<'_> {
             () if unclear.contains(&number) => self.marked_rows.filter(|choice| matches!(choice, MarkedRows::Read | MarkedRows::Restrict)),
             () => Some(MarkedRows::Read),
         };
-        let rows = || sheet.rows.iter().filter(|row| choice(row.number) != Some(MarkedRows::Skip)).filter_map(|row| sheet.row(row));
-        let reader = row::Reader::new(&self.declared.people, rows());
+        let chosen = || sheet.rows.iter().filter(|row| choice(row.number) != Some(MarkedRows::Skip));
+        let rows = || chosen().filter_map(|cells| Some((cells, sheet.row(cells)?)));
+        let reader = row::Reader::new(&self.declared.people, rows().map(|(_, row)| row), self.statuses);
         let (mut plan, mut listed) = (Plan { remarks: sheet.all_remarks(), ..Plan::default() }, HashMap::new());
         let (mut unknown_roles, mut deactivated, mut renamed) = (BTreeSet::new(), Vec::new(), Vec::new());
         let mut second_entries = Vec::new();
-        let month_first = last_days::order(rows().filter_map(|row| row.cell("valid_until")));
+        let month_first = last_days::order_in(sheet);
         let today = self.today();
         let kept_out: HashSet<&String> = self.declared.deactivated_elsewhere.iter().flatten().collect();
-        for row in rows() {
+        for (cells, row) in rows() {
             let unchosen = if unclear.contains(&row.number) { RowProblem::Unclear } else { RowProblem::Marked };
             let planned = choice(row.number).ok_or(unchosen).and_then(|choice| {
                 let (mut person, before) = reader.person(&row)?;
@@ -181,9 +200,10 @@ impl Import<'_> {
                 }
                 unknown_roles.extend(self.assign(&row, &mut person, before)?);
                 if let Some(cell) = row.cell("valid_until") {
-                    let day = last_days::read(cell, month_first).ok_or_else(|| RowProblem::BadDay(cell.into()))?;
+                    let day = last_days::earliest(cell, month_first).ok_or_else(|| RowProblem::BadDay(cell.into()))?;
                     person.valid_until = Some(day).filter(|day| !day.is_empty() || before.is_some_and(|known| known.valid_until.is_some()));
                 }
+                named_columns::read(sheet, cells, month_first, &mut person, before)?;
                 if let Some(before) = before.filter(|_| choice == MarkedRows::Restrict) {
                     restrict(&mut person, before);
                 }
@@ -314,6 +334,8 @@ impl Planned {
         let groups = before.access_groups.as_deref().unwrap_or_default();
         let fields = [
             ("name", person.name != before.name),
+            ("id", contact(Person::EMPLOYEE_NUMBER)),
+            ("email", contact("email")),
             ("phone", contact("phone")),
             ("roles", differ(&person.roles, &before.roles)),
             ("cards", differ(&person.cards, &before.cards)),
@@ -321,6 +343,8 @@ impl Planned {
             ("department", person.department.is_some() && person.department != before.department),
             ("access_groups", person.access_groups.as_ref().is_some_and(|new| differ(new, groups))),
             ("valid_until", person.valid_until.is_some() && person.valid_until != before.valid_until),
+            ("attribute", person.attributes.is_some() && person.attributes != before.attributes),
+            ("certificate", person.certificates != before.certificates),
             ("active", person.active == Some(has_left(before))),
         ];
         let changes: Vec<_> = fields.into_iter().filter_map(|(field, differs)| differs.then_some(field)).collect();
@@ -377,8 +401,9 @@ fn restrict(person: &mut DeclaredPerson, before: &DeclaredPerson) {
     person.active.take_if(|active| *active);
     let end = before.valid_until.as_deref().filter(|day| !day.is_empty());
     person.valid_until.take_if(|day| day.is_empty() || end.is_some_and(|end| day.as_str() > end));
-    // Rules admit by department and by number plate.
-    person.department = None;
+    // Rules admit by department, attributes and number plate, and policies by certificates.
+    (person.department, person.attributes) = (None, None);
+    person.certificates.clone_from(&before.certificates);
     person.contact.clone_from(&before.contact);
 }
 

@@ -9,6 +9,7 @@ pub mod machine_logins;
 pub mod messages;
 pub mod passkeys;
 pub mod personal_data;
+pub mod photos;
 pub mod sessions;
 pub mod single_sign_on;
 pub mod tokens;
@@ -22,6 +23,7 @@ pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[
     messages::ENDPOINTS,
     passkeys::ENDPOINTS,
     personal_data::ENDPOINTS,
+    photos::ENDPOINTS,
     sessions::ENDPOINTS,
     single_sign_on::ENDPOINTS,
     tokens::ENDPOINTS,

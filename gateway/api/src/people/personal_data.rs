@@ -63,6 +63,9 @@ pub struct Identifiers {
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct PersonalData {
     pub person: Option<DeclaredPerson>,
+    /// As `data:image/jpeg;base64,…`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub photo: Option<String>,
     #[serde(default)]
     pub badges: Vec<crate::access::badges::BadgeRow>,
     pub login: Option<PersonalLogin>,

@@ -132,6 +132,9 @@ pub struct DeclaredResources {
     /// The ids of the deactivated people whom no document or list brings back. Only for callers with the permission `people`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deactivated_elsewhere: Option<Vec<String>>,
+    /// How the company's list of people is read, if that is saved. Only for callers with the permission `people`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub people_list: Option<spalla_shared::resource::PeopleList>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
@@ -191,4 +194,6 @@ pub struct DeclaredPerson {
     pub access_groups: Option<Vec<String>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub valid_until: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub attributes: Option<BTreeMap<String, String>>,
 }

@@ -62,6 +62,8 @@ impl Access {
             let roles = person.roles.iter().map(|role| format!("has lost the role {role}"));
             let groups = person.groups().map(|group| format!("has left the access group {group}"));
             let department = person.department().map(|department| format!("has left the department {department}"));
+            let attributes = person.all_attributes().map(|(name, value)| format!("no longer has {value} as {name}"));
+            let department = department.into_iter().chain(attributes);
             let cards = person.cards.iter().map(|card| format!("has lost the card {card}"));
             access.allowed.extend(roles.chain(groups).chain(department).chain(cards).map(|loss| (person.id.to_string(), loss)));
             if state.account_of(&person.id).is_some_and(|account| account.is_blocked) {

@@ -67,7 +67,8 @@ impl PersonalRule {
             found => found?,
         };
         let rule = Self::deserialize(found.document.data).map_err(|error| PageError::Internal(format!("cannot read a rule: {error}")))?;
-        let is_shared = ["deny", "everybody", "groups", "departments", "areas"].iter().any(|key| rule.other.contains_key(*key));
+        let is_shared =
+            ["deny", "everybody", "groups", "departments", "attributes", "areas"].iter().any(|key| rule.other.contains_key(*key));
         Ok(match &rule.people[..] {
             _ if is_shared => None,
             // It was that of a deleted person with the same id.

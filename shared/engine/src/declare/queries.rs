@@ -66,7 +66,8 @@ impl State {
             _ => &[],
         });
         let waiting = waiting.filter_map(|resource| if let Resource::Site(site) = resource { Some(site) } else { None });
-        self.sites.values().map(AsRef::as_ref).chain(waiting).flat_map(Site::files).collect()
+        let photos = self.people.values().filter_map(|person| person.photo());
+        self.sites.values().map(AsRef::as_ref).chain(waiting).flat_map(Site::files).chain(photos).collect()
     }
 }
 

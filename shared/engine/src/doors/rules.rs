@@ -10,6 +10,7 @@ pub mod equipment;
 pub mod members;
 pub mod policies;
 pub mod preview;
+pub mod unmatched;
 pub mod unserved;
 pub(crate) mod view;
 pub(crate) mod widening;

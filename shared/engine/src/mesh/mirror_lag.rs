@@ -110,12 +110,26 @@ impl HolderView {
     }
 }
 
-/// Whether the two differ at most in name and contact data.
+/// Whether the two differ at most in name, photo and contact data.
 pub fn has_same_access(one: &Person, other: &Person) -> bool {
     // Without `..`, so that a new field must be considered here.
-    let Person { id, name: _, contact: _, roles, cards, certificates, department, active: _, access_groups: _, valid_until: _ } = one;
+    let Person {
+        id,
+        name: _,
+        contact: _,
+        roles,
+        cards,
+        certificates,
+        department,
+        active: _,
+        access_groups: _,
+        valid_until: _,
+        attributes: _,
+        photo_file: _,
+    } = one;
     (id, roles, cards, certificates) == (&other.id, &other.roles, &other.cards, &other.certificates)
         && department.as_deref().unwrap_or_default() == other.department.as_deref().unwrap_or_default()
         && (one.is_active(), one.last_day()) == (other.is_active(), other.last_day())
         && one.groups().eq(other.groups())
+        && one.all_attributes().eq(other.all_attributes())
 }

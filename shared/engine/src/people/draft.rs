@@ -9,7 +9,7 @@
 //! | single sign-on | roles | its own roles | none |
 
 use super::badges::{changes as badges, lookup};
-use super::{doubts, known_leavers, last_day, passed_cards};
+use super::{certificate_expiry, doubts, known_leavers, last_day, passed_cards};
 use super::{guesses, inquiry};
 use crate::core::context::ApplyContext;
 use crate::core::findings::{Findings, Occasion, Question};
@@ -220,6 +220,9 @@ impl Draft {
         let cards = self.person.cards.iter().filter(|_| self.before.as_ref() != Some(&self.person));
         let cards: Vec<Arc<str>> = cards.filter_map(|card| BadgeKind::Card.id_of(card)).collect();
         let (id, timer) = (self.person.id.clone(), last_day::timer(context.state, &self.person));
+        for reminder in certificate_expiry::timers(context.state, &self.person) {
+            context.state.timers.insert(reminder);
+        }
         let is_changed = self.commit_alone(context, by);
         if is_return {
             known_leavers::forget(context, &id);

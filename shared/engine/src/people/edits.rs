@@ -120,7 +120,7 @@ pub(crate) fn ending(state: &State, person: &Person, values: &[(Field, Option<Ar
             Field::Role(role) if is_widened(role) => {}
             Field::Role(_) | Field::Card(_) if value.is_none() => ending.push((field.clone(), None)),
             Field::AccessGroup(_) if value.is_none() && keeps_denials(field) => ending.push((field.clone(), None)),
-            Field::Department if is_move() && keeps_denials(field) => ending.push((field.clone(), None)),
+            _ if field.is_selector() && is_move() && keeps_denials(field) => ending.push((field.clone(), None)),
             // Dates have one format, so an earlier one is smaller.
             Field::Certificate(_) if value.as_ref() < current => ending.push((field.clone(), value.clone())),
             Field::LastDay if value.is_some() && (current.is_none() || value.as_ref() < current) => {

@@ -1,6 +1,7 @@
 //! People: their records and logins, the badges and credentials that they hold, and what ends when they leave.
 
 pub mod badges;
+pub(crate) mod certificate_expiry;
 pub mod credentials;
 pub mod doubts;
 pub mod draft;

@@ -3,7 +3,7 @@
 use super::shared_map::SharedMap;
 use serde::{Deserialize, Serialize};
 use spalla_shared::id::{AreaName, DeviceId, PersonId};
-use spalla_shared::resource::{AccessGroup, AccessRule, Area, HolidayCalendar, Person, Schedule};
+use spalla_shared::resource::{AccessGroup, AccessRule, Area, AttributeFilter, HolidayCalendar, Person, Schedule};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -28,6 +28,8 @@ pub struct MembersChange {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RuleIndex {
     rules: SharedMap<Who, BTreeSet<Arc<str>>>,
+    /// By the name of their rule.
+    filters: SharedMap<Arc<str>, AttributeFilter>,
     areas: SharedMap<DeviceId, BTreeSet<AreaName>>,
 }
 
@@ -75,7 +77,8 @@ impl RuleIndex {
     pub fn rules_of(&self, person: &Person) -> BTreeSet<&Arc<str>> {
         let department = person.department().map(|name| Who::Department(name.to_ascii_lowercase()));
         let keys = [Who::Everybody, Who::Person(person.id.clone())].into_iter().chain(department);
-        keys.chain(person.groups().cloned().map(Who::Group)).filter_map(|who| self.rules.get(&who)).flatten().collect()
+        let named = keys.chain(person.groups().cloned().map(Who::Group)).filter_map(|who| self.rules.get(&who)).flatten();
+        named.filter(|name| self.filters.get(*name).is_none_or(|filter| filter.selects(person))).collect()
     }
 
     pub fn rules_naming(&self, person: &PersonId) -> Vec<Arc<str>> {
@@ -96,6 +99,7 @@ impl RuleIndex {
         let was_empty = self.rules.is_empty();
         if let Some(old) = old {
             keys(old).for_each(|who| remove(&mut self.rules, &who, &old.name));
+            self.filters.remove(&old.name);
         }
         new.into_iter().for_each(|new| self.add_rule(new));
         if self.rules.is_empty() {
@@ -116,6 +120,9 @@ impl RuleIndex {
 
     fn add_rule(&mut self, rule: &AccessRule) {
         keys(rule).for_each(|who| _ = self.rules.get_or_insert_with(who, BTreeSet::new).insert(rule.name.clone()));
+        if !rule.attributes.is_empty() {
+            self.filters.insert(rule.name.clone(), rule.attributes.clone());
+        }
     }
 }
 

@@ -18,6 +18,7 @@ pub enum Field {
     AccessGroup(Arc<str>),
     Certificate(Arc<str>),
     LastDay,
+    Attribute(Arc<str>),
 }
 
 impl Field {
@@ -30,6 +31,7 @@ impl Field {
             .chain(person.cards.iter().cloned().map(Self::Card))
             .chain(person.groups().cloned().map(Self::AccessGroup))
             .chain(person.certificates.keys().cloned().map(Self::Certificate))
+            .chain(person.all_attributes().map(|(name, _)| Self::Attribute(name.clone())))
     }
 
     /// The fields that differ, with their values in `after`.
@@ -49,6 +51,7 @@ impl Field {
             Self::AccessGroup(_) => "access-group",
             Self::Certificate(_) => "certificate",
             Self::LastDay => "last-day",
+            Self::Attribute(_) => "attribute",
         }
     }
 
@@ -56,13 +59,18 @@ impl Field {
         match self {
             Self::Name | Self::Department | Self::LastDay => None,
             Self::Role(role) => Some(role.as_text()),
-            Self::Contact(key) | Self::Card(key) | Self::AccessGroup(key) | Self::Certificate(key) => Some(key),
+            Self::Contact(key) | Self::Card(key) | Self::AccessGroup(key) | Self::Certificate(key) | Self::Attribute(key) => Some(key),
         }
     }
 
     /// Several sources can give it at once.
     pub fn is_membership(&self) -> bool {
         matches!(self, Self::Role(_) | Self::Card(_) | Self::AccessGroup(_))
+    }
+
+    /// Access rules select people by its value, so another value can end access and give other access at once.
+    pub fn is_selector(&self) -> bool {
+        matches!(self, Self::Department | Self::Attribute(_))
     }
 
     /// No access depends on it.
@@ -80,6 +88,7 @@ impl Field {
             Self::AccessGroup(group) => person.access_groups.as_ref()?.get(group),
             Self::Certificate(key) => person.certificates.get(key),
             Self::LastDay => person.last_day(),
+            Self::Attribute(name) => person.attributes.as_ref()?.get(name),
         }
     }
 
@@ -103,6 +112,8 @@ impl Field {
             (Self::AccessGroup(group), None) => _ = person.access_groups.get_or_insert_default().remove(group),
             (Self::Certificate(key), Some(value)) => _ = person.certificates.insert(key.clone(), value),
             (Self::Certificate(key), None) => _ = person.certificates.remove(key),
+            (Self::Attribute(name), Some(value)) => _ = person.attributes.get_or_insert_default().insert(name.clone(), value),
+            (Self::Attribute(name), None) => _ = person.attributes.get_or_insert_default().remove(name),
         }
     }
 }

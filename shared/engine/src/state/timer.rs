@@ -98,12 +98,14 @@ pub enum TimerKind {
     StandInReview {
         emergency: Arc<str>,
     },
+    /// Certificates may expire soon.
+    CertificateReview,
 }
 
 impl Timer {
     /// The log time at which it fires. What ends a validity is due at a time of day; all other timers measure durations.
     pub fn due_in_log(&self, clock: CivilClock) -> Timestamp {
-        use TimerKind::{EntryDue, GrantExpiry, LastDayReview, PoolReview, VisitDue, VisitRemoval, WorkItemDue};
+        use TimerKind::{CertificateReview, EntryDue, GrantExpiry, LastDayReview, PoolReview, VisitDue, VisitRemoval, WorkItemDue};
         let is_date = matches!(
             self.kind,
             EntryDue { .. }
@@ -112,6 +114,7 @@ impl Timer {
                 | VisitRemoval { .. }
                 | WorkItemDue { .. }
                 | LastDayReview
+                | CertificateReview
                 | PoolReview { .. }
         );
         if is_date { clock.log_time(self.due) } else { self.due }

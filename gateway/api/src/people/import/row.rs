@@ -3,8 +3,8 @@
 use crate::lists::{Row, mailbox};
 use crate::people::card_list::{self, Damage, MangledCard};
 use crate::resources::apply::DeclaredPerson;
-use spalla_shared::resource::BadgeKind;
-use std::collections::{BTreeSet, HashMap};
+use spalla_shared::resource::{BadgeKind, Person};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::fmt;
 use std::sync::Arc;
 
@@ -15,12 +15,15 @@ const YES: &str = "yes y true 1 x active enabled employed ja j wahr aktiv";
 const NO: &str = "no n false 0 inactive disabled deactivated suspended left terminated retired nein falsch inaktiv ausgeschieden \
     ausgetreten gesperrt";
 const BLOCKED: &str = "yes y true 1 x ja j wahr blocked disabled suspended inactive gesperrt inaktiv";
+/// What follows a name after a comma, and is no first name.
+const SUFFIXES: &str = "jr sr ii iii iv md phd rn np lpn cna pharmd dds esq mba msc bsc inc llc ltd gmbh";
 const NOT_BLOCKED: &str = "no n false 0 nein falsch active aktiv";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RowProblem {
     NoId,
     BadId(String),
+    BadAddress(String),
     /// Several people have this address, or somebody with another name.
     SharedAddress(String),
     /// That of a leaver with another name.
@@ -48,8 +51,9 @@ pub enum RowProblem {
 impl fmt::Display for RowProblem {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::NoId => write!(out, "the e-mail address is missing"),
-            Self::BadId(id) => write!(out, "`{id}` is not an e-mail address or user id"),
+            Self::NoId => write!(out, "the employee number, user id or e-mail address is missing"),
+            Self::BadId(id) => write!(out, "`{id}` is not an e-mail address, user id or employee number"),
+            Self::BadAddress(text) => write!(out, "`{text}` is not an e-mail address; correct it, or leave the cell empty"),
             Self::SharedAddress(id) => write!(out, "somebody else has the address `{id}` too; write the user id instead"),
             Self::FormerAddress(id) => {
                 write!(out, "`{id}` has left, and has another name; delete that person first, or correct their name")
@@ -57,11 +61,13 @@ impl fmt::Display for RowProblem {
             Self::Card(card) => write!(out, "{card}"),
             Self::NotACard(text) => write!(out, "`{text}` is not a card number; move remarks to another column"),
             Self::Damaged(text) => write!(out, "a spreadsheet has turned a cell into `{text}`; format it as text, and enter it again"),
-            Self::BadStatus(text) => write!(out, "`{text}` in the column for the status is neither yes nor no"),
+            Self::BadStatus(text) => {
+                write!(out, "the status `{text}` is neither yes nor no; choose with --status '{text}=yes' or '{text}=no'")
+            }
             Self::BadDay(text) => write!(out, "`{text}` is not a clear last day; write it as 2027-03-31, or `unlimited`"),
             Self::UnknownRole(role) => write!(out, "there is no role `{role}`"),
             Self::UnknownGroup(group) => write!(out, "there is no access group `{group}`; declare it first"),
-            Self::Total => write!(out, "this looks like a total or a note; remove the row, or enter an e-mail address and a name"),
+            Self::Total => write!(out, "this looks like a total or a note; remove the row, or enter the key and the name of a person"),
             Self::Unclear => {
                 write!(out, "conditional formatting may strike it through; remove that rule, or confirm with --marked-rows read")
             }
@@ -98,17 +104,35 @@ impl Names {
 pub(super) struct Reader<'a> {
     /// By their id, their address and their name at an identity provider, in lower case.
     known: HashMap<String, Vec<&'a DeclaredPerson>>,
+    /// By the [`number_key`] of their employee number, which is their id unless they were known before.
+    numbered: HashMap<String, Vec<&'a DeclaredPerson>>,
+    /// The keys of all rows, in lower case.
+    listed: HashSet<String>,
+    statuses: &'a BTreeMap<String, bool>,
     /// By the ids of their cards.
     holders: HashMap<Arc<str>, Vec<&'a DeclaredPerson>>,
     /// The list has numbers with more digits than a spreadsheet keeps, so zeros at the end of another one are real.
     has_long_numbers: bool,
     has_addresses: bool,
+    has_names: bool,
 }
 
 impl<'a> Reader<'a> {
-    pub fn new<'s>(people: &'a [DeclaredPerson], rows: impl Iterator<Item = Row<'s>>) -> Self {
-        let mut reader = Self { known: HashMap::new(), holders: HashMap::new(), has_long_numbers: false, has_addresses: false };
+    pub fn new<'s>(people: &'a [DeclaredPerson], rows: impl Iterator<Item = Row<'s>>, statuses: &'a BTreeMap<String, bool>) -> Self {
+        let mut reader = Self {
+            known: HashMap::new(),
+            numbered: HashMap::new(),
+            listed: HashSet::new(),
+            statuses,
+            holders: HashMap::new(),
+            has_long_numbers: false,
+            has_addresses: false,
+            has_names: false,
+        };
         for person in people {
+            if let Some(number) = employee_number(person) {
+                reader.numbered.entry(number_key(number)).or_default().push(person);
+            }
             let others = ["email", "user-name"].into_iter().filter_map(|key| person.contact.as_ref()?.get(key));
             for name in std::iter::once(&person.id).chain(others) {
                 reader.known.entry(name.to_lowercase()).or_default().push(person);
@@ -121,31 +145,48 @@ impl<'a> Reader<'a> {
             let cards = row.cell("cards").filter(|_| !row.numeric.contains(&"cards")).and_then(|cell| card_list::split(cell, &[]).ok());
             reader.has_long_numbers |= cards.iter().flatten().any(|card| card_list::keeps_all_digits(card) == Some(true));
             reader.has_addresses |= row.cell("id").is_some_and(|id| id.contains('@'));
+            reader.has_names |= row.name().is_some();
+            reader.listed.extend(row.cell("id").map(str::to_lowercase));
         }
         reader
     }
 
     /// The person without the roles and access groups of the row, and what they were before.
     pub fn person(&self, row: &Row) -> Result<(DeclaredPerson, Option<&'a DeclaredPerson>), RowProblem> {
-        let (shown_name, id) = mailbox(row.cell("id").ok_or(RowProblem::NoId)?);
-        let before = self.find(id, row.name().as_deref().or(shown_name).unwrap_or_default())?;
-        let mut person = match before {
-            Some(before) => unchanged(before),
-            None => DeclaredPerson { id: self.new_id(id, row)?, name: shown_name.unwrap_or_default().into(), ..DeclaredPerson::default() },
-        };
         if let Some((_, cell)) = row.cells.iter().find(|(field, cell)| **field != "cards" && is_damaged(cell)) {
             return Err(RowProblem::Damaged((*cell).into()));
         }
-        person.name = row.name().unwrap_or(person.name);
+        let (shown_name, id) = mailbox(row.cell("id").or(row.cell("email")).ok_or(RowProblem::NoId)?);
+        // A program that takes employee numbers for amounts writes `101.0`.
+        let id = id.strip_suffix(".0").filter(|digits| is_number(digits)).unwrap_or(id);
+        let name = row.name().map(|name| in_spoken_order(&name));
+        let stated_name = name.as_deref().or(shown_name).unwrap_or_default();
+        let address = row.cell("email").map(|cell| mailbox(cell).1);
+        let by_key = self.find(id, stated_name)?.or_else(|| self.find_by_number(id));
+        let before = by_key.or_else(|| self.find_by_address(address?, stated_name));
+        let mut person = match before {
+            Some(before) => unchanged(before),
+            None => {
+                let name = shown_name.map(in_spoken_order).unwrap_or_default();
+                DeclaredPerson { id: self.new_id(id, row)?, name, ..DeclaredPerson::default() }
+            }
+        };
+        if by_key.is_none() && before.is_some() && !id.contains('@') {
+            person.contact.get_or_insert_default().insert(Person::EMPLOYEE_NUMBER.into(), self.new_id(id, row)?);
+        }
+        if let Some(address) = address {
+            set_address(&mut person, address)?;
+        }
+        person.name = name.unwrap_or(person.name);
         person.department = row.line("department");
         let contact = ["phone", "plate"].into_iter().filter_map(|key| Some((key.to_owned(), row.line(key)?)));
         person.contact.get_or_insert_default().extend(contact);
         if let Some(cell) = row.cell("cards") {
-            person.cards = self.cards(cell, row.numeric.contains(&"cards"), &person.cards)?;
+            let joined = row.cell("facility_code").map(|facility| with_facility(cell, facility)).transpose()?;
+            person.cards = self.cards(joined.as_deref().unwrap_or(cell), row.numeric.contains(&"cards"), &person.cards)?;
         }
         if let Some(cell) = row.cell("active") {
-            let found = [(YES, true), (NO, false)].into_iter().find(|(words, _)| is_among(words, cell));
-            person.active = Some(found.ok_or_else(|| RowProblem::BadStatus(cell.into()))?.1);
+            person.active = Some(has_access(self.statuses, cell).ok_or_else(|| RowProblem::BadStatus(cell.into()))?);
         }
         if let Some(cell) = row.cell("blocked") {
             let found = [(NOT_BLOCKED, true), (BLOCKED, false)].into_iter().find(|(words, _)| is_among(words, cell));
@@ -179,6 +220,20 @@ impl<'a> Reader<'a> {
         }
     }
 
+    fn find_by_number(&self, number: &str) -> Option<&'a DeclaredPerson> {
+        let [only] = self.numbered.get(&number_key(number))?[..] else { return None };
+        Some(only)
+    }
+
+    /// Somebody who was entered by hand, or imported before the list had employee numbers. Another number means another person.
+    fn find_by_address(&self, address: &str, name: &str) -> Option<&'a DeclaredPerson> {
+        let is_free = |one: &DeclaredPerson| employee_number(one).is_none() && !self.listed.contains(&one.id.to_lowercase());
+        let mut fitting =
+            self.known.get(&address.to_lowercase())?.iter().copied().filter(|one| is_free(one) && names_agree(&one.name, name));
+        let first = fitting.next()?;
+        fitting.all(|one| one.id == first.id).then_some(first)
+    }
+
     /// The entries that are the same human, including this one: the id differs only in case, or an address and the full name agree.
     pub fn entries_of(&self, person: &DeclaredPerson) -> Vec<&'a DeclaredPerson> {
         let names = std::iter::once(&person.id).chain(person.contact.as_ref().and_then(|contact| contact.get("email")));
@@ -205,7 +260,10 @@ impl<'a> Reader<'a> {
         // Below a list, the sum of all card numbers would become a card.
         let is_described =
             row.name().is_some_and(|name| name.contains(char::is_alphabetic)) || row.cell("roles").or(row.cell("active")).is_some();
-        if id.split([' ', ':']).any(|word| TOTALS.contains(&word)) || (self.has_addresses && !id.contains('@') && !is_described) {
+        let is_unlike_others = (self.has_addresses && !id.contains('@')) || (self.has_names && is_number(&id));
+        let is_called_total =
+            row.name().is_some_and(|name| TOTALS.contains(&name.to_lowercase().trim_start_matches("grand ").trim_end_matches(':')));
+        if id.split([' ', ':']).any(|word| TOTALS.contains(&word)) || is_called_total || (is_unlike_others && !is_described) {
             return Err(RowProblem::Total);
         }
         let is_bad = id.contains(|c: char| c.is_whitespace() || ":;,<>()[]\"".contains(c)) || id.matches('@').count() > 1;
@@ -231,7 +289,58 @@ impl<'a> Reader<'a> {
 
 /// Left out, these fields stay as they are, also if they change while the import waits for approval.
 pub(super) fn unchanged(person: &DeclaredPerson) -> DeclaredPerson {
-    DeclaredPerson { active: None, department: None, access_groups: None, valid_until: None, ..person.clone() }
+    DeclaredPerson { active: None, department: None, access_groups: None, valid_until: None, attributes: None, ..person.clone() }
+}
+
+/// `None`: neither the company nor usage gives the word a meaning.
+pub(super) fn has_access(statuses: &BTreeMap<String, bool>, word: &str) -> Option<bool> {
+    let usual = || [(YES, true), (NO, false)].into_iter().find(|(words, _)| is_among(words, word)).map(|(_, has_access)| has_access);
+    statuses.get(&word.to_lowercase()).copied().or_else(usual)
+}
+
+/// The cards of a cell as `123-4567`.
+fn with_facility(cell: &str, facility: &str) -> Result<String, RowProblem> {
+    let numbers = card_list::split(cell, &[]).map_err(RowProblem::Card)?;
+    let card = |number: &String| {
+        let card = format!("{facility}-{number}");
+        if is_number(facility) && is_number(number) && number != "0" { Ok(card) } else { Err(RowProblem::NotACard(card)) }
+    };
+    Ok(numbers.iter().map(card).collect::<Result<Vec<_>, _>>()?.join("; "))
+}
+
+fn set_address(person: &mut DeclaredPerson, address: &str) -> Result<(), RowProblem> {
+    let has_parts = matches!(address.split('@').collect::<Vec<_>>()[..], [local, domain] if !local.is_empty() && !domain.is_empty());
+    if !has_parts || address.contains(|c: char| c.is_whitespace() || ",;<>".contains(c)) {
+        return Err(RowProblem::BadAddress(address.into()));
+    }
+    let contact = person.contact.get_or_insert_default();
+    if !contact.get("email").unwrap_or(&person.id).eq_ignore_ascii_case(address) {
+        contact.insert("email".into(), address.into());
+    }
+    Ok(())
+}
+
+fn employee_number(person: &DeclaredPerson) -> Option<&str> {
+    let stated = person.contact.as_ref().and_then(|contact| contact.get(Person::EMPLOYEE_NUMBER));
+    stated.or(is_number(&person.id).then_some(&person.id)).map(String::as_str)
+}
+
+/// A spreadsheet drops leading zeros, which leaves the person the same.
+fn number_key(number: &str) -> String {
+    if is_number(number) { number.trim_start_matches('0').into() } else { number.to_lowercase() }
+}
+
+fn is_number(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+/// `Reyes, Nina` is `Nina Reyes`, and `King, Jr., Sam` is `Sam King, Jr.`.
+fn in_spoken_order(name: &str) -> String {
+    let mut parts = name.split(',').map(str::trim).filter(|part| !part.is_empty());
+    let last = parts.next().unwrap_or_default();
+    let (suffixes, others): (Vec<&str>, Vec<&str>) = parts.partition(|part| is_among(SUFFIXES, &part.replace('.', "")));
+    let [first] = others[..] else { return name.into() };
+    suffixes.into_iter().fold(format!("{first} {last}"), |name, suffix| format!("{name}, {suffix}"))
 }
 
 fn is_among(words: &str, cell: &str) -> bool {
@@ -259,7 +368,7 @@ fn is_remark(card: &str) -> bool {
 }
 
 /// `4,91701E+12`, `#N/A`, `#REF!`, `#NAME?`
-fn is_damaged(cell: &str) -> bool {
+pub(super) fn is_damaged(cell: &str) -> bool {
     let is_error = cell.starts_with('#') && (cell.ends_with(['!', '?']) || ["#N/A", "#NV"].contains(&cell));
     is_error || cell.contains("E+") && cell.replace(',', ".").parse::<f64>().is_ok()
 }

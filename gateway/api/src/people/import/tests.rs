@@ -14,11 +14,16 @@ fn plan_at(lines: &[&str], prunes: bool, marked_rows: Option<MarkedRows>, now: &
         { "id": "u7", "name": "Ben", "roles": [], "contact": { "email": "ben" } },
         { "id": "tom", "name": "Tom", "roles": [], "active": false },
         { "id": "gone", "name": "Gone", "roles": [], "active": false },
+        { "id": "000101", "name": "Nina Reyes", "roles": [], "contact": { "email": "nina@example.com" }, "attributes": { "shift": "Night" } },
+        { "id": "kim@example.com", "name": "Kim Lee", "roles": [], "contact": { "employee-number": "E-9" } },
         person("ben", "host"), person("me", "hr"), person("olga", "operator"), person("tablet", "kiosk@hq"), person("fed", "host"),
     ]);
     let declared = json!({ "profiles": [], "pools": [], "areas": [], "sites": [], "people": people, "deactivated_elsewhere": ["gone"],
-        "people_of_systems": ["fed", "u7"] });
-    let column = |name: &str| SheetColumn { heading: name.into(), field: (name != "Remark").then(|| name.into()) };
+        "people_of_systems": ["fed", "u7", "000101", "kim@example.com"] });
+    let column = |name: &str| {
+        let (heading, field) = name.split_once('=').unwrap_or((name, name));
+        SheetColumn { heading: heading.into(), field: (name != "Remark").then(|| field.into()) }
+    };
     let row = |(number, line): (usize, &&str)| SheetRow {
         number,
         cells: line.split('|').map(Into::into).collect(),
@@ -37,6 +42,7 @@ fn plan_at(lines: &[&str], prunes: bool, marked_rows: Option<MarkedRows>, now: &
         accepts_unknown_roles: false,
         prunes,
         marked_rows,
+        statuses: &BTreeMap::from([("leave of absence".into(), false), ("retired".into(), true)]),
         now: Timestamp::parse_rfc3339(now).unwrap(),
     };
     import.plan(&sheet)
@@ -69,6 +75,30 @@ fn a_row_is_read_as_it_is_meant_and_changes_only_what_it_states() {
         ("id|blocked", "v|nein", "active", json!(true)),
         ("id|active|blocked", "v|ausgetreten|nein", "active", json!(false)),
         ("id|active", "me|no", "active", Value::Null),
+        ("id|active", "v|Leave of Absence", "active", json!(false)),
+        ("id|active", "v|Retired", "active", json!(true)),
+        ("id|name", "7|Sotelo, Abel J.", "name", json!("Abel J. Sotelo")),
+        ("id|name", "7|King, Jr., Sam", "name", json!("Sam King, Jr.")),
+        ("id|name", "7|Maria Garcia, RN", "name", json!("Maria Garcia, RN")),
+        ("id|name|email", "7|Abel|Abel@example.com", "contact", json!({ "email": "Abel@example.com" })),
+        ("id|name|email", "0007|Abel|n/a", "id", json!("0007")),
+        ("id|name|email", "|Abel|abel@example.com", "id", json!("abel@example.com")),
+        ("id|name", "101|Nina Diaz", "id", json!("000101")),
+        ("id|name", "101.0|Nina Diaz", "id", json!("000101")),
+        ("id|name", "E-9|Kim Park", "id", json!("kim@example.com")),
+        ("id|name|email", "8|Anna|anna@example.com", "contact", json!({ "email": "anna@example.com", "employee-number": "8" })),
+        ("id|name|email", "8|Her Manager|anna@example.com", "id", json!("8")),
+        ("id|name|email", "102|Reyes, Nina|nina@example.com", "id", json!("102")),
+        ("id|first_name|first_name|last_name", "v|Vera|Maria|Vogel", "name", json!("Vera Maria Vogel")),
+        ("id|department|department", "v|East|ICU", "department", json!("East ICU")),
+        ("id|facility_code|cards", "v|123|4567; 8", "cards", json!(["123-4567", "123-8"])),
+        ("id|cards|cards|cards", "v|n/a|11|12", "cards", json!(["11", "12"])),
+        ("id|valid_until|valid_until|valid_until", "v|6/30/2027|3/4/2027|open", "valid_until", json!("2027-03-04")),
+        ("id|valid_until|Remark", "v|3/4/2027|12/24/2020", "valid_until", json!("2027-03-04")),
+        ("id|Job=attribute|Shift=attribute", "101|Nurse|Day", "attributes", json!({ "Job": "Nurse", "Shift": "Day" })),
+        ("id|Shift=attribute", "101|", "attributes", json!({})),
+        ("id|name", "101|Nina", "attributes", Value::Null),
+        ("id|RN License=certificate", "v|3/31/2028", "certificates", json!({ "rn-license": "2028-03-31" })),
     ] {
         assert_eq!(json!(plan(&[fields, row], false).people[0].person)[key], expected, "{row}");
     }
@@ -95,6 +125,11 @@ fn a_row_that_could_be_misread_is_refused_and_no_one_is_pruned() {
         ("valid_until", "ben|1900-01-01", "last day"),
         ("name|active", "tom|Tina Neu|yes", "has left"),
         ("roles", "ben|Designer", "no role"),
+        ("email", "ben|ask his manager", "not an e-mail address"),
+        ("name", "1,01E+05|Nina", "spreadsheet"),
+        ("name", "40000|Grand Total", "total"),
+        ("Shift=attribute|Job=attribute", "ben|#N/A|Nurse", "spreadsheet"),
+        ("Licence=certificate", "ben|pending", "last day"),
     ] {
         let plan = plan(&[&format!("id|{field}"), "anna@example.com|", row], true);
         assert!(
@@ -234,4 +269,31 @@ fn whoever_has_access_without_a_tick_is_named() {
 fn a_plan_warns_of_later_starts_overruled_systems_and_similar_departments() {
     let remarks = plan(&["id|department|Eintritt", "nina|BÜRO|1.3.2027", "vera|Büro|15.1.2027", "fed|IT|", "anna|it|"], false).remarks;
     assert_eq!(Vec::from_iter(remarks.iter().map(|remark| remark.about.as_str())), ["nina", "fed", "BÜRO / Büro"]);
+}
+
+#[test]
+fn a_saved_mapping_is_for_the_list_with_its_key_and_names_what_that_lacks() {
+    let sheet = |columns: &[(&str, &str)]| {
+        let column = |(heading, field): &(&str, &str)| SheetColumn {
+            heading: (*heading).into(),
+            field: (!field.is_empty()).then(|| (*field).into()),
+        };
+        let mut sheet = Sheet { columns: columns.iter().map(column).collect(), ..Sheet::default() };
+        mapping::complete(&mut sheet);
+        sheet
+    };
+    let fields = |sheet: &Sheet| Vec::from_iter(sheet.columns.iter().map(|column| column.field.clone().unwrap_or_default()));
+    assert_eq!(fields(&sheet(&[("Employee No", "id"), ("E-Mail", ""), ("Expires: x", "")])), ["id", "email", "certificate"]);
+    assert_eq!(fields(&sheet(&[("Email", "id"), ("Work email", "")])), ["id", ""]);
+
+    let saved = mapping::to_saved(&sheet(&[("File #", "id"), ("Role", ""), ("Shift", "attribute"), ("Pos", "active")]), &BTreeMap::new());
+    let mut next = sheet(&[("Login", "id"), ("ROLE", "roles"), ("File #", ""), ("Shift", ""), ("Phone", "phone")]);
+    assert!(mapping::is_for(&saved, &next) && !mapping::is_for(&saved, &sheet(&[("Email", "id"), ("Role", "roles")])));
+    mapping::restore(&mut next, &saved);
+    assert_eq!(fields(&next), ["", "", "id", "attribute", "phone"]);
+    assert_eq!(next.remarks, [ListRemark { kind: ListRemarkKind::MissingColumns, about: "Pos".into() }]);
+
+    assert_eq!(mapping::check(&sheet(&[("A", "name")])), Err(mapping::MappingProblem::NoKey));
+    assert_eq!(mapping::check(&sheet(&[("A", "id"), ("B", "id")])), Err(mapping::MappingProblem::Twice("A".into(), "B".into())));
+    assert_eq!(mapping::check(&sheet(&[("A", "email"), ("B", "cards"), ("C", "cards")])), Ok(()));
 }

@@ -1,17 +1,20 @@
-//! Reads an uploaded list of people. The caller declares them with `apply`.
+//! Reads an uploaded list of people, and saves what its columns mean. The caller declares them with `apply`.
 
+use crate::api::resources::organisation;
 use crate::api::{App, Routes};
+use crate::auth::Principal;
 use spalla_api::content::File;
 use spalla_api::lists::Sheet;
-use spalla_api::people::import::{COLUMNS, ReadPeopleSheet, SHEET_ROWS_MAX, SHEET_TEXT_LEN_MAX};
+use spalla_api::people::import::{COLUMNS, ReadPeopleSheet, SHEET_ROWS_MAX, SHEET_TEXT_LEN_MAX, SavePeopleList, mapping};
 use spalla_api::{ApiError, Data};
+use spalla_shared::resource::PeopleList;
 use spalla_systems::workbook::ListOptions;
 
 /// Columns of a list. A page shows a choice for each.
 const COLUMNS_MAX: usize = 200;
 
 pub fn routes() -> Routes {
-    Routes::default().serve(read)
+    Routes::default().serve(read).serve(save)
 }
 
 async fn read(_: App, ReadPeopleSheet { query, body: File(bytes) }: ReadPeopleSheet) -> Result<Data<Sheet>, ApiError> {
@@ -23,13 +26,23 @@ async fn read(_: App, ReadPeopleSheet { query, body: File(bytes) }: ReadPeopleSh
         )
     })
     .await;
-    let sheet = read.map_err(|error| ApiError::internal(error.to_string()))?.map_err(ApiError::invalid)?;
+    let mut sheet = read.map_err(|error| ApiError::internal(error.to_string()))?.map_err(ApiError::invalid)?;
     // Each cell also costs its quotes and a comma.
     let text_len: usize = sheet.rows.iter().flat_map(|row| &row.cells).map(|cell| cell.len() + 3).sum();
     if sheet.rows.len() > SHEET_ROWS_MAX || sheet.columns.len() > COLUMNS_MAX || text_len > SHEET_TEXT_LEN_MAX {
         return Err(ApiError::invalid(format!("the list is too large: {}", limits())));
     }
+    mapping::complete(&mut sheet);
     Ok(Data { data: sheet })
+}
+
+async fn save(app: App, principal: Principal, SavePeopleList { body }: SavePeopleList) -> Result<Data<PeopleList>, ApiError> {
+    if let Some(field) = body.columns.values().find(|field| !field.is_empty() && mapping::fields().all(|known| known != *field)) {
+        let fields = Vec::from_iter(mapping::fields()).join(", ");
+        return Err(ApiError::invalid(format!("there is no field `{field}`; there are: {fields}")));
+    }
+    organisation::update(&app, &principal, |settings| settings.people_list = Some(body.clone())).await?;
+    Ok(Data { data: body })
 }
 
 fn limits() -> String {

@@ -9,6 +9,7 @@ pub mod messages;
 pub mod passkeys;
 pub mod passwords;
 pub mod personal_data;
+pub mod photos;
 pub mod scim;
 pub mod sessions;
 pub mod single_sign_on;
@@ -25,6 +26,7 @@ pub fn routes() -> Routes {
         .merge(messages::routes())
         .merge(passkeys::routes())
         .merge(personal_data::routes())
+        .merge(photos::routes())
         .merge(sessions::routes())
         .merge(single_sign_on::routes())
         .merge(tokens::routes())

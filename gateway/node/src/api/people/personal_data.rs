@@ -79,6 +79,7 @@ async fn export(
             NamingRow::Task { group, row } => traces.push(PersonalTraceLine { group, line: json!(row.line), instance: row.instance }),
         }
     }
+    let photo = super::photos::read(&app, &person).await.map(|photo| photo.encode());
     let state = app.group.state().read();
     let login = state.account_of(person.as_str()).map(|account| PersonalLogin {
         has_password: account.password_hash.is_some(),
@@ -101,6 +102,7 @@ async fn export(
     Ok(Data {
         data: PersonalData {
             person,
+            photo,
             badges,
             login,
             last_seen,

@@ -162,7 +162,7 @@ impl Request {
         let findings = check_flows(state, &resources, &plans).into_iter().chain(outranked(state, &resources)).chain(lost_password);
         let findings = findings
             .chain(crate::api::registers::running_entries(app, &plans))
-            .chain(preview::unknown_departments(state, &resources))
+            .chain(spalla_engine::doors::rules::unmatched::findings(state, &resources))
             .chain(preview::ended_rules(state, &resources))
             .chain(equipment::removed_keys(state, &resources))
             .chain(unserved::find_rules(state, &resources));
@@ -334,6 +334,7 @@ async fn list(app: App, principal: Principal, _: ListResources) -> Result<Read<D
         let kept_out = leavers.filter(|person| departures(&state, &person.id).iter().any(lasts));
         DeclaredResources {
             deactivated_elsewhere: sees_contacts.then(|| kept_out.map(|person| person.id.to_string()).collect()),
+            people_list: state.declared_organisation().filter(|_| sees_contacts).and_then(|settings| settings.people_list.clone()),
             people_of_systems: sees_contacts.then(|| state.people_kept_by_systems().map(ToString::to_string).collect()),
             profiles: profiles.collect(),
             pools: pools(&app, &state, &viewed),
@@ -390,7 +391,8 @@ fn sites(state: &spalla_engine::State, now: Timestamp) -> Vec<DeclaredSite> {
 
 /// `all`: with contact data and card numbers, which are enough to copy simple cards.
 pub(crate) fn declared_person(person: &Person, all: bool) -> DeclaredPerson {
-    let Person { id, name, roles, contact, cards, certificates, active, department, access_groups, valid_until } = person;
+    let Person { id, name, roles, contact, cards, certificates, active, department, access_groups, valid_until, attributes, photo_file: _ } =
+        person;
     let roles = roles.iter().map(ToString::to_string).collect();
     let public = DeclaredPerson { id: id.to_string(), name: name.to_string(), roles, ..DeclaredPerson::default() };
     if !all {
@@ -410,6 +412,7 @@ pub(crate) fn declared_person(person: &Person, all: bool) -> DeclaredPerson {
         department,
         access_groups,
         valid_until: valid_until.as_ref().map(ToString::to_string),
+        attributes: attributes.as_ref().map(texts),
         ..public
     }
 }

@@ -75,7 +75,15 @@ impl Kind for Organisation {
 
     /// Executors read the logo and the mail server in the state of the mesh group, which every gateway has.
     fn copy_for_site(&self, _: &Mirror) -> Cow<'_, Self> {
-        Cow::Owned(Self { logo: None, mail: None, single_sign_on: None, backups: None, leavers_kept_days: None, ..self.clone() })
+        Cow::Owned(Self {
+            logo: None,
+            mail: None,
+            single_sign_on: None,
+            backups: None,
+            leavers_kept_days: None,
+            people_list: None,
+            ..self.clone()
+        })
     }
 
     fn references_to(&self, _: &ResourceKey) -> Vec<String> {

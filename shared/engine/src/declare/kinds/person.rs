@@ -20,6 +20,9 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+/// Characters.
+const ATTRIBUTE_NAME_LEN_MAX: usize = 64;
+
 impl Deployable for Person {
     fn stage(&self) -> Stage {
         Stage::Independent
@@ -40,6 +43,17 @@ impl Deployable for Person {
         }
         if let Some(day) = self.last_day().filter(|day| last_day::last_second(day).is_none()) {
             return Err(format!("`{day}` cannot be the last day; write a date such as 2027-03-31, or leave it empty"));
+        }
+        let is_plain = |text: &str| text.trim() == text && !text.contains(char::is_control);
+        let is_name = |name: &str| is_plain(name) && (1..=ATTRIBUTE_NAME_LEN_MAX).contains(&name.chars().count());
+        if let Some((name, _)) = self.all_attributes().find(|(name, value)| !is_name(name) || !is_plain(value)) {
+            return Err(format!(
+                "the attribute `{name}` needs a name of 1 to {ATTRIBUTE_NAME_LEN_MAX} characters; write name and value as one line each, \
+                 without blanks around them"
+            ));
+        }
+        if self.photo_file.as_ref().is_some_and(|file| !file.is_empty()) && self.photo().is_none() {
+            return Err("`photo_file` names no file; upload the photo on the page of the person".into());
         }
         Ok(BASELINE)
     }
@@ -62,7 +76,8 @@ impl Deployable for Person {
 impl Kind for Person {
     const PLACEMENT: Placement<Self> = Placement::AllSites;
     const IS_IN_FLOW_TESTS: bool = true;
-    const EXPORT: Export = Export { kept_keys: &["active", "department", "access_groups", "valid_until"], ..Export::PLAIN };
+    const EXPORT: Export =
+        Export { kept_keys: &["active", "department", "access_groups", "valid_until", "attributes", "photo_file"], ..Export::PLAIN };
 
     fn all(state: &State) -> impl Iterator<Item = &Self> {
         state.people.values()
@@ -81,7 +96,7 @@ impl Kind for Person {
     }
 
     fn is_shown_to_reviewers(key: &str) -> bool {
-        !matches!(key, "contact" | "cards")
+        !matches!(key, "contact" | "cards" | "photo_file")
     }
 
     fn check_together(state: &State, deploy: &[Resource]) -> Result<(), (Arc<str>, String)> {
@@ -97,6 +112,8 @@ impl Kind for Person {
             department: known.department.as_ref().map(|_| "".into()),
             access_groups: known.access_groups.as_ref().map(|_| BTreeSet::new()),
             valid_until: known.valid_until.as_ref().map(|_| "".into()),
+            attributes: known.attributes.as_ref().map(|_| BTreeMap::new()),
+            photo_file: known.photo_file.as_ref().map(|_| "".into()),
             ..Self::default()
         };
         Cow::Owned(self.with_kept_keys(Some(&blank)))

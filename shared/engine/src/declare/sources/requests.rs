@@ -37,12 +37,12 @@ pub(crate) fn handle(context: &mut ApplyContext, change: &PeopleChange, reason: 
 }
 
 fn ending_part(state: &State, change: &PeopleChange, by: &Actor) -> PeopleChange {
-    let moves = change.edits.iter().flat_map(|edit| &edit.values).any(|(field, value)| *field == Field::Department && value.is_some());
+    let moves = change.edits.iter().flat_map(|edit| &edit.values).any(|(field, value)| field.is_selector() && value.is_some());
     // A move that does not wait is one step.
     let is_one_step = moves && approvals_for(state, &Change::Person(Box::new(change.clone())), by).is_empty();
     let part = |edit: &PersonEdit| {
         let mut values = edits::ending(state, state.people.get(&edit.id)?, &edit.values);
-        values.retain(|(field, _)| !(is_one_step && *field == Field::Department));
+        values.retain(|(field, _)| !(is_one_step && field.is_selector()));
         let ending = PersonEdit { active: edit.active.filter(|active| !active), values, ..PersonEdit::of(&edit.id) };
         (!ending.is_empty()).then_some(ending)
     };

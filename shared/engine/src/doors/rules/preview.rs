@@ -96,22 +96,6 @@ pub fn ended_rules(state: &State, resources: &[Resource]) -> Vec<String> {
     ended.map(|(rule, until)| format!("access-rule {}: it has ended on {until}; check `valid_until`, or delete it", rule.name)).collect()
 }
 
-/// The departments that the rules among `resources` name, and that no one is in: they may be misspelled. One line each.
-pub fn unknown_departments(state: &State, resources: &[Resource]) -> Vec<String> {
-    let rules = resources.iter().filter_map(|resource| if let Resource::AccessRule(rule) = resource { Some(rule) } else { None });
-    let named: Vec<_> = rules.flat_map(|rule| rule.departments.iter().map(move |department| (&rule.name, department))).collect();
-    if named.is_empty() {
-        return Vec::new();
-    }
-    let new = resources.iter().filter_map(|resource| if let Resource::Person(person) = resource { Some(person) } else { None });
-    let known: BTreeSet<String> =
-        state.people.values().chain(new).filter_map(|one| one.department()).map(str::to_ascii_lowercase).collect();
-    let unknown = named.into_iter().filter(|(_, department)| !known.contains(&department.to_ascii_lowercase()));
-    unknown
-        .map(|(rule, department)| format!("access-rule {rule}: no one is in the department `{department}`; check its spelling"))
-        .collect()
-}
-
 fn door_classes<'a>(views: &[View<'a>; 2]) -> BTreeMap<(SiteId, Rules<'a>), Vec<&'a DeviceId>> {
     let mut rules: BTreeMap<&DeviceId, Rules> = BTreeMap::new();
     for (side, view) in views.iter().enumerate() {

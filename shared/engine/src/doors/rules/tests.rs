@@ -209,7 +209,7 @@ fn bad_input_is_refused_with_what_to_do() {
     }
     let misspelled = read(&rule("departments: [ it, Sails ], areas: [ entrance ]"));
     assert_eq!(
-        preview::unknown_departments(&mesh.state, &misspelled),
+        super::unmatched::findings(&mesh.state, &misspelled),
         ["access-rule new: no one is in the department `Sails`; check its spelling"]
     );
     assert!(change_members(&mut mesh, members("admins", &["ben", "zoe"], &[])).is_err());

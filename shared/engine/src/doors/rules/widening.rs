@@ -54,9 +54,10 @@ pub(crate) fn of_rules<'a>(before: &View<'a>, after: &View<'a>) -> Vec<Gain> {
     let is_changed = |rule: &AccessRule| !before.has_same_rule(after, &rule.name);
     let mut gains = Vec::new();
     for rule in after.rules.values().copied().filter(|rule| !rule.deny && is_changed(rule)) {
-        let kind = if rule.everybody { GainKind::RuleForAll } else { GainKind::Rule };
+        let kind = if rule.everybody && rule.attributes.is_empty() { GainKind::RuleForAll } else { GainKind::Rule };
         let people = rule.people.iter().cloned().map(Named::Person);
         let named = people.chain(rule.groups.iter().cloned().map(Named::Group)).chain(rule.departments.iter().cloned().map(Named::Plain));
+        let named = named.chain(rule.attributes.texts().map(|text| Named::Plain(text.into())));
         gains.extend(Gain::new(kind, Named::Rule(rule.name.clone())).with(named).at(beyond(rule, after, before)));
     }
     for rule in before.rules.values().copied().filter(|rule| rule.deny && is_changed(rule)) {
@@ -118,5 +119,6 @@ fn beyond<'a>(rule: &'a AccessRule, view: &View<'a>, other: &View<'a>) -> Vec<&'
 fn has_people_of(rule: &AccessRule, other: &AccessRule) -> bool {
     let has_named =
         other.people.is_subset(&rule.people) && other.groups.is_subset(&rule.groups) && other.departments.is_subset(&rule.departments);
-    rule.everybody || !other.everybody && has_named
+    let selects_them = rule.everybody || (!other.everybody && has_named);
+    selects_them && rule.attributes.contains(&other.attributes)
 }

@@ -48,6 +48,16 @@ impl Rules {
         self.0 >= 4
     }
 
+    /// A last day includes the shift that begins on it. Before, it ended at midnight.
+    pub fn last_days_include_the_shift(self) -> bool {
+        self.0 >= 4
+    }
+
+    /// The operators are reminded before a certificate expires. Before, no one was.
+    pub fn reminds_of_certificates(self) -> bool {
+        self.0 >= 4
+    }
+
     /// Commands carry the result of the guesses about who is the same person. Before, `apply` made them.
     pub fn guesses_precede_the_log(self) -> bool {
         self.0 >= 4

@@ -97,6 +97,7 @@ pub fn to_person(user: &Value, known: Person) -> Result<Person, String> {
         Some(_) => return Err(format!("`department` must be a text of at most {DEPARTMENT_LEN_MAX} characters")),
     };
     (person.department, person.access_groups) = (department.filter(|name| *name != person.department().unwrap_or("")).map(Arc::from), None);
+    (person.attributes, person.photo_file) = (None, None);
     let mut parts = NAME_PARTS.map(|part| text(&user["name"][part]).unwrap_or_default().to_string());
     if parts[2].is_empty() {
         parts[2] = joined_name(user);

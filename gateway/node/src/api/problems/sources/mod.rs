@@ -12,6 +12,7 @@ mod mail;
 mod monitors;
 mod own_building;
 mod passback;
+mod references;
 mod spares;
 mod whole_mesh;
 
@@ -38,6 +39,7 @@ pub const SOURCES: &[Source] = &[
     // What is declared.
     library::SOURCE,
     passback::SOURCE,
+    references::SOURCE,
 ];
 
 pub fn kinds() -> impl Iterator<Item = &'static ProblemKind> {
