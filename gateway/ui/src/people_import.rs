@@ -15,6 +15,7 @@ use axum::response::Response;
 use axum::routing::get;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
+use spalla_api::access::answers::{AccessPreviewQuery, PreviewAccess};
 use spalla_api::access::rules::{AccessGroupQuery, ListAccessGroups};
 use spalla_api::content::File;
 use spalla_api::lists::{ListRemarkKind, Sheet};
@@ -131,7 +132,7 @@ async fn submit(client: Client, Query(guide): Query<Guide>, form: Multipart) -> 
     let decided = json!([sheet.columns, words, choices.role, choices.marked, choices.prunes.then_some(&plan.missing)]);
     let previewed = hex::encode(Sha256::digest(decided.to_string()));
     let is_confirmed = form.text("action") == "import" && form.text("previewed") == previewed;
-    let (mut problem, mut findings) = (Value::Null, Vec::new());
+    let (mut problem, mut findings, mut access) = (Value::Null, Vec::new(), None);
     if !plan.people.is_empty() && plan.problems.is_empty() {
         let query = ApplyQuery { dry_run: !is_confirmed, reason: "import".into(), emergency: None };
         match client.call(ApplyResources { query, body: import::documents(&plan.people) }).await {
@@ -143,6 +144,8 @@ async fn submit(client: Client, Query(guide): Query<Guide>, form: Multipart) -> 
             Ok(checked) => {
                 plan.correct(&checked.data);
                 findings.extend(checked.data.findings.into_iter().take(PROBLEMS_LEN));
+                let query = AccessPreviewQuery { limit: Some(PROBLEMS_LEN), ..AccessPreviewQuery::default() };
+                access = client.call(PreviewAccess { query, body: import::documents(&plan.people) }).await.ok().map(|found| found.data);
             }
             Err(refusal) => match import::refused_rows(&plan.people, &refusal.details) {
                 Some(rows) => plan.problems = rows,
@@ -157,7 +160,7 @@ async fn submit(client: Client, Query(guide): Query<Guide>, form: Multipart) -> 
         "fields": Vec::from_iter(mapping::fields()), "statuses": statuses, "role": choices.role, "previewed": previewed,
         "roles": person_roles::known(&client).await?, "why": why, "problem": problem, "plan": summary(plan, &client.language),
         "is_outdated": form.text("action") == "import" && !is_confirmed, "marked": choices.marked, "other_sheets": sheet.other_sheets,
-        "prunes": choices.prunes, "remembers": remembers, "findings": findings, "query": guide.query(),
+        "prunes": choices.prunes, "remembers": remembers, "findings": findings, "access": access, "query": guide.query(),
         "guide": guide.values(&client, Step::People).await,
     });
     client.page("pages/people_import_preview.html", values).await
