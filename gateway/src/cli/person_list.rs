@@ -31,7 +31,7 @@ pub struct ImportArgs {
     #[command(flatten)]
     list: ListFile,
     /// What a column means: 'Key fob=cards', or 'Role=' to ignore it. Fields: id, email, name, first_name, last_name, phone, roles, cards,
-    /// facility_code, plate, department, access_groups, active, blocked, valid_until, attribute, certificate. Columns with one field are
+    /// facility_code, pin, plate, department, access_groups, active, blocked, valid_until, attribute, certificate. Columns with one field are
     /// joined.
     #[arg(long, value_name = "HEADING=FIELD", value_parser = column)]
     column: Vec<(String, Option<&'static str>)>,
@@ -92,7 +92,10 @@ pub async fn import(client: &Client, args: &ImportArgs, json: bool) -> Result<Ex
         print_plan(&plan, args);
     }
     let changed: usize = applied.iter().map(|result| result.changed.len()).sum();
-    let pending: usize = applied.iter().flat_map(|result| &result.pending).map(Vec::len).sum();
+    let mut pending: usize = applied.iter().flat_map(|result| &result.pending).map(Vec::len).sum();
+    if !dry_run {
+        pending += take_over_pins(client, &plan, json).await?;
+    }
     let findings: Vec<&String> = applied.iter().flat_map(|result| &result.findings).collect();
     findings.iter().filter(|_| !json).for_each(|finding| outln!("{}", cell(finding)));
     if json {
@@ -110,6 +113,19 @@ pub async fn import(client: &Client, args: &ImportArgs, json: bool) -> Result<Ex
         outln!("{rows} people, {changed} changed");
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Returns the number of work items that they wait for.
+async fn take_over_pins(client: &Client, plan: &Plan, json: bool) -> Result<usize> {
+    let mut pending = 0;
+    for request in plan.pin_requests() {
+        let taken = client.call(request).await.context("the people were imported, but not all their PINs; import the list again")?.data;
+        pending += taken.pending.len();
+        if !json {
+            outln!("{} PINs set, {} people keep theirs, {} have no access yet and get none", taken.set, taken.kept, taken.unknown.len());
+        }
+    }
+    Ok(pending)
 }
 
 fn read(ImportArgs { list, column, prune, .. }: &ImportArgs) -> Result<Sheet, CliError> {

@@ -18,7 +18,7 @@ use sha2::{Digest, Sha256};
 use spalla_api::access::answers::{AccessPreviewQuery, PreviewAccess};
 use spalla_api::access::rules::{AccessGroupQuery, ListAccessGroups};
 use spalla_api::content::File;
-use spalla_api::lists::{ListRemarkKind, Sheet};
+use spalla_api::lists::{ListRemarkKind, Sheet, SheetColumn};
 use spalla_api::people::import::mapping::{self, MappingProblem};
 use spalla_api::people::import::{
     self, Effect, Import, MarkedRows, Names, PeopleSheetQuery, Plan, ReadPeopleSheet, RefusedRow, RowProblem, SHEET_ROWS_MAX,
@@ -139,7 +139,19 @@ async fn submit(client: Client, Query(guide): Query<Guide>, form: Multipart) -> 
             Ok(applied) if is_confirmed => {
                 let body = mapping::to_saved(&sheet, &choices.statuses);
                 let is_saved = !remembers || saved == Some(&body) || client.call(SavePeopleList { body }).await.is_ok();
-                return imported(&client, &guide, settings::is_pending(&applied.data), is_saved).await;
+                let (mut is_pending, mut lacks_pins) = (settings::is_pending(&applied.data), false);
+                for request in plan.pin_requests() {
+                    let taken = client.call(request).await.map(|taken| taken.data);
+                    is_pending |= taken.as_ref().is_ok_and(|taken| !taken.pending.is_empty());
+                    lacks_pins |= !taken.is_ok_and(|taken| taken.unknown.is_empty());
+                }
+                let done = match (lacks_pins, is_pending, is_saved) {
+                    (true, ..) => "people-imported-without-pins",
+                    (false, true, _) => "settings-pending",
+                    (false, false, false) => "people-imported-unsaved",
+                    (false, false, true) => "people-imported",
+                };
+                return imported(&client, &guide, is_pending, done).await;
             }
             Ok(checked) => {
                 plan.correct(&checked.data);
@@ -169,16 +181,14 @@ async fn submit(client: Client, Query(guide): Query<Guide>, form: Multipart) -> 
 /// A row with the first or second value of each column.
 fn examples(sheet: &Sheet, number: usize) -> Value {
     let example = |at: usize| sheet.rows.iter().filter_map(|row| row.cells.get(at)).filter(|cell| !cell.is_empty()).nth(number);
-    json!({ "cells": Vec::from_iter((0..sheet.columns.len()).map(example)) })
+    let is_secret = |column: &SheetColumn| {
+        column.field.as_deref() == Some("pin") || column.heading.split(' ').any(|word| word.eq_ignore_ascii_case("pin"))
+    };
+    let cells = sheet.columns.iter().enumerate().map(|(at, column)| example(at).filter(|_| !is_secret(column)));
+    json!({ "cells": Vec::from_iter(cells) })
 }
 
-/// `is_saved`: the mapping. A mesh with older gateways refuses it.
-async fn imported(client: &Client, guide: &Guide, is_pending: bool, is_saved: bool) -> Result<Response, PageError> {
-    let done = match (is_pending, is_saved) {
-        (true, _) => "settings-pending",
-        (false, true) => "people-imported",
-        (false, false) => "people-imported-unsaved",
-    };
+async fn imported(client: &Client, guide: &Guide, is_pending: bool, done: &str) -> Result<Response, PageError> {
     match !is_pending && client.me().await?.has_mail_server {
         true => Ok(steps::with_notice(&format!("/people/invite{}", guide.query()), done)),
         false if guide.is_on() => steps::onward(client, Step::People, done).await,
@@ -208,7 +218,7 @@ async fn plan(client: &Client, declared: &DeclaredResources, sheet: &Sheet, choi
     .plan(sheet))
 }
 
-fn summary(Plan { people, missing, problems, remarks }: Plan, language: &str) -> Value {
+fn summary(Plan { people, missing, problems, remarks, pins: _ }: Plan, language: &str) -> Value {
     let group = |effect: Effect| {
         let all = || people.iter().filter(move |one| one.effect == effect);
         json!({ "effect": effect, "count": all().count(), "people": all().take(PREVIEW_LEN).collect::<Vec<_>>() })
@@ -239,6 +249,7 @@ fn in_words(language: &str, problem: RowProblem) -> String {
         RowProblem::UnknownRole(role) => ("import-row-role", role),
         RowProblem::UnknownGroup(group) => ("import-row-group", group),
         RowProblem::Refused(message) => return message,
+        RowProblem::BadPin => ("import-row-pin", String::new()),
         RowProblem::Marked => ("import-row-marked", String::new()),
         RowProblem::Unclear => ("import-row-unclear", String::new()),
         RowProblem::Total => ("import-row-total", String::new()),

@@ -13,6 +13,7 @@ mod tests;
 mod warnings;
 
 use crate::Access::Needs;
+use crate::access::pins::{ExistingPin, ExistingPins, TAKEN_OVER_MAX, TakeOverPins, is_pin};
 use crate::content::{File, Yaml};
 use crate::lists::{ListRemark, ListRemarkKind, Row, Sheet};
 use crate::resources::apply::{AppliedResources, DeclaredPerson, DeclaredResources};
@@ -133,6 +134,8 @@ pub struct Plan {
     /// With any, nothing may be imported.
     pub problems: Vec<RefusedRow>,
     pub remarks: Vec<ListRemark>,
+    /// By row. They are part of no document and no preview.
+    pub pins: HashMap<usize, String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -202,6 +205,12 @@ impl Import<'_> {
                 if let Some(cell) = row.cell("valid_until") {
                     let day = last_days::earliest(cell, month_first).ok_or_else(|| RowProblem::BadDay(cell.into()))?;
                     person.valid_until = Some(day).filter(|day| !day.is_empty() || before.is_some_and(|known| known.valid_until.is_some()));
+                }
+                if let Some(pin) = row.cell("pin") {
+                    if !is_pin(pin) {
+                        return Err(RowProblem::BadPin);
+                    }
+                    plan.pins.extend((choice == MarkedRows::Read).then(|| (row.number, pin.to_owned())));
                 }
                 named_columns::read(sheet, cells, month_first, &mut person, before)?;
                 if let Some(before) = before.filter(|_| choice == MarkedRows::Restrict) {
@@ -311,6 +320,14 @@ impl Import<'_> {
 }
 
 impl Plan {
+    /// The requests that give people the PINs of the list, once they are declared.
+    pub fn pin_requests(&self) -> Vec<TakeOverPins> {
+        let staying = self.people.iter().filter(|one| !matches!(one.effect, Effect::Goes | Effect::Inactive) && !has_left(&one.person));
+        let pin_of = |one: &Planned| Some(ExistingPin { person: one.person.id.clone(), pin: self.pins.get(&one.row?)?.clone() });
+        let pins: Vec<ExistingPin> = staying.filter_map(pin_of).collect();
+        pins.chunks(TAKEN_OVER_MAX).map(|pins| TakeOverPins { body: ExistingPins { pins: pins.to_vec() } }).collect()
+    }
+
     /// Corrects the plan with the response to its [`documents`]: only the mesh knows everybody whom a deactivation keeps out.
     pub fn correct(&mut self, applied: &AppliedResources) {
         let kept_out: HashSet<&String> = applied.kept_deactivated.iter().collect();

@@ -97,7 +97,8 @@ async fn people_of_door(
 async fn doors_of_person(client: Client, Path(person): Path<String>, Query(asked): Query<Question>) -> Result<Response, PageError> {
     let rows = client.call(ListDoorsOfPerson { person: person.clone(), query: asked.query() }).await?;
     let title = find_person(&client, &person, false).await?.map_or_else(|_| person.clone(), |found| found.title);
-    let values = json!({ "of": { "id": person, "title": title }, "is_door": false, "rows": rows, "asked": asked });
+    let has_photo = client.call(spalla_api::people::photos::ShowPersonPhoto { person: person.clone() }).await.is_ok();
+    let values = json!({ "of": { "id": person, "title": title, "has_photo": has_photo }, "is_door": false, "rows": rows, "asked": asked });
     client.page("pages/access_answer.html", values).await
 }
 

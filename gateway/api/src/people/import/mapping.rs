@@ -28,8 +28,8 @@ const JOINED: [(&str, &str); 8] = [
     ("access_groups", "; "),
     ("valid_until", "\n"),
 ];
-/// Whether a card is listed with its facility code depends on the readers.
-const NEVER_GUESSED: [&str; 1] = ["facility_code"];
+/// Whether a card is listed with its facility code depends on the readers, and in India a PIN is a postal code.
+const NEVER_GUESSED: [&str; 2] = ["facility_code", "pin"];
 /// Fields whose columns stay apart, because each has a name of its own.
 const NAMED: [&str; 2] = ["attribute", "certificate"];
 

@@ -36,6 +36,8 @@ pub enum RowProblem {
     /// Neither yes nor no.
     BadStatus(String),
     BadDay(String),
+    /// Without its text, which is a secret.
+    BadPin,
     UnknownRole(String),
     UnknownGroup(String),
     Total,
@@ -65,6 +67,9 @@ impl fmt::Display for RowProblem {
                 write!(out, "the status `{text}` is neither yes nor no; choose with --status '{text}=yes' or '{text}=no'")
             }
             Self::BadDay(text) => write!(out, "`{text}` is not a clear last day; write it as 2027-03-31, or `unlimited`"),
+            Self::BadPin => {
+                write!(out, "the PIN must have 4 to 12 digits; if a spreadsheet has dropped its zeros, format the column as text")
+            }
             Self::UnknownRole(role) => write!(out, "there is no role `{role}`"),
             Self::UnknownGroup(group) => write!(out, "there is no access group `{group}`; declare it first"),
             Self::Total => write!(out, "this looks like a total or a note; remove the row, or enter the key and the name of a person"),

@@ -125,6 +125,7 @@ fn a_row_that_could_be_misread_is_refused_and_no_one_is_pruned() {
         ("valid_until", "ben|1900-01-01", "last day"),
         ("name|active", "tom|Tina Neu|yes", "has left"),
         ("roles", "ben|Designer", "no role"),
+        ("pin", "ben|42", "4 to 12 digits"),
         ("email", "ben|ask his manager", "not an e-mail address"),
         ("name", "1,01E+05|Nina", "spreadsheet"),
         ("name", "40000|Grand Total", "total"),
@@ -296,4 +297,12 @@ fn a_saved_mapping_is_for_the_list_with_its_key_and_names_what_that_lacks() {
     assert_eq!(mapping::check(&sheet(&[("A", "name")])), Err(mapping::MappingProblem::NoKey));
     assert_eq!(mapping::check(&sheet(&[("A", "id"), ("B", "id")])), Err(mapping::MappingProblem::Twice("A".into(), "B".into())));
     assert_eq!(mapping::check(&sheet(&[("A", "email"), ("B", "cards"), ("C", "cards")])), Ok(()));
+}
+
+#[test]
+fn pins_are_in_no_document_and_only_for_those_who_have_access() {
+    let plan = plan(&["id|pin|active", "vera|0471|yes", "max||yes", "nina|5813|no"], false);
+    let pins: Vec<_> = plan.pin_requests().into_iter().flat_map(|request| request.body.pins).map(|one| (one.person, one.pin)).collect();
+    assert_eq!(pins, [("vera".into(), "0471".into())]);
+    assert!(!documents(&plan.people).0.contains("0471"));
 }
