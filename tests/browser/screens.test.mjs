@@ -27,7 +27,7 @@ const SCREENS = {
   emil: ["/devices", "/devices/hq/temperature-1", "/devices/hq/lock-orion/edit", "/devices/new", "/doors/new", "/floors/hq"],
   carla: ["/fleet", "/lockdowns", "/events", "/reports", "/rollouts", "/rollouts?tab=copy", "/meshes", "/operators"],
   olga: [
-    "/buildings", "/setup", "/setup/organisation", "/setup/mail", "/setup/rules", "/setup/visitors", "/setup/buildings/new", "/setup/tablet", "/setup/fire", "/my-work?all=yes", "/watch-list", "/people", "/people/anna%40example.com", "/people/import", "/connections", "/connections/new", "/connections/new?connector=roundup",
+    "/buildings", "/setup", "/setup/organisation", "/setup/mail", "/setup/rules", "/setup/visitors", "/setup/buildings/new", "/setup/tablet", "/setup/fire", "/my-work?all=yes", "/watch-list", "/spare-cards", "/people", "/people/anna%40example.com", "/people/import", "/connections", "/connections/new", "/connections/new?connector=roundup",
     "/settings", "/settings/organisation", "/settings/mail", "/settings/buildings/hq", "/settings/rooms", "/settings/areas/new", "/settings/parking/new", "/settings/printers/new", "/monitors", "/monitors/new", "/monitors/hq/office", "/settings/emergency-plans", "/settings/emergency-plans/new", "/settings/roles/new", "/settings/policies/new", "/settings/single-sign-on", "/settings/backups", "/settings?edit=site%2Fhq",
     "/registers", "/registers/repair", "/registers/repair/list?state=all", "/registers/repair/figures", "/registers/repair/new", "/registers/repair/import", "/registers/suppliers",
     "/entries/ENTRY", "/entries/ENTRY/correct", "/entries/ENTRY/back", "/entries/ENTRY/pass", "/settings/registers", "/settings/registers/edit?name=repair",

@@ -5,6 +5,8 @@ use crate::isolated_site::{access_decisions, command_name, declare_device, linke
 use crate::pages::{Browser, between};
 use serde_json::{Value, json};
 use spalla_api::access::badges::{NewPin, SetPin};
+use spalla_api::access::pins::{ChooseOwnPin, ChosenPin, ExistingPin, ExistingPins, TakeOverPins};
+use spalla_api::access::spare_cards::{AddSpareCard, LendSpareCard, NewLoan, NewSpareCard};
 use spalla_broker::client::Version;
 use spalla_shared::device::{CommandPayload, Format};
 use spalla_shared::resource::BadgeKind;
@@ -244,4 +246,46 @@ async fn a_pin_works_in_a_cut_off_building_after_a_restart_and_is_stored_nowhere
     for node in &mesh.nodes {
         assert!(!is_stored(&node.data, PIN) && !node.log().contains(PIN), "{}", node.site);
     }
+}
+
+#[tokio::test]
+async fn neither_an_import_nor_the_holder_nor_the_desk_undoes_what_was_set_for_a_badge() {
+    const OLD: &str = "073194628517";
+    const CHOSEN: &str = "948201736455";
+    let mesh = Mesh::start(PROGRAM, &["hq"]).await;
+    let hq = &mesh.nodes[0];
+    let entrance = Entrance::declare(hq).await;
+    let gate = "{ kind: device, id: hq/gate, profile: turnstile, demands: { card_and_pin: {} } }";
+    hq.api.declare(&format!("{gate}\n---\n{{ kind: person, id: anna, roles: [ host ], cards: [ 123-4567 ] }}")).await;
+    let (anna, gus) = (hq.api.log_in("anna").await, hq.api.log_in("gus").await);
+    let admits = async |card: &str, pin: &str| {
+        let both = [json!({ "card": card, "pin": pin })];
+        until("the building has the change", async || (entrance.present(hq, &both).await == "granted").then_some(())).await;
+    };
+
+    let import = || {
+        let pins = ["anna", "nobody"].map(|person| ExistingPin { person: person.into(), pin: OLD.into() }).into();
+        TakeOverPins { body: ExistingPins { pins } }
+    };
+    let first = hq.api.expect(import).await.data;
+    assert_eq!((first.set, first.unknown), (1, vec!["nobody".to_owned()]));
+    admits("8065495", OLD).await;
+    let choose = || ChooseOwnPin { body: ChosenPin { pin: Some(CHOSEN.into()), duress_code: None } };
+    anna.expect(choose).await;
+    assert_eq!(hq.api.expect(import).await.data.kept, 1);
+
+    let add = || AddSpareCard { body: NewSpareCard { card: "123-4568".into() } };
+    assert!(gus.call(add()).await.is_err(), "a guard sets no card aside");
+    let lend = |id: &str| LendSpareCard { id: id.into(), body: NewLoan { person: "anna".into(), hours: 8 } };
+    assert!(gus.call(lend(&BadgeKind::Card.id("123-4568"))).await.is_err(), "it is no spare card yet");
+    let spare = hq.api.expect(add).await.data.id;
+    run(hq, &["badge", "suspend", "anna", "123-4567"]).await;
+    assert!(gus.call(lend(&spare)).await.is_err_and(|refusal| refusal.message.contains("no card that a spare card could replace")));
+    run(hq, &["badge", "lost", "anna", "123-4567"]).await;
+    gus.expect(|| lend(&spare)).await;
+    admits("8065496", CHOSEN).await;
+
+    run(hq, &["badge", "suspend", "anna", "pin"]).await;
+    assert!(anna.call(choose()).await.is_err_and(|refusal| refusal.message.contains("cannot change this PIN")));
+    assert!([OLD, CHOSEN].iter().all(|pin| !is_stored(&hq.data, pin) && !hq.log().contains(pin)));
 }

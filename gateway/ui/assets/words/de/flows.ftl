@@ -135,6 +135,7 @@ gain-unguarded = Eine Richtlinie, die { $who } nennt, schützt diese Türen nich
 gain-passback = Die Zutrittswiederholsperre oder die Schleuse von { $who } hält weniger Personen auf.
 gain-owner = Wer Zugang zu { $who } behält, entscheidet: { $what }.
 gain-reader = { $who } öffnet eine Tür, die dieses Gerät bisher nicht öffnet.
+gain-demand = { $who } verlangt zu weniger Zeiten eine PIN oder eine zweite Person.
 gain-pin = { $who } schützt die Tür nicht mehr mit einer PIN.
 gain-exit = { $who } wird zum Ausgang und öffnet für jeden bekannten Ausweis, auch bei einer Abriegelung.
 gain-card-format = { $who } liest Karten anders, sodass fremde Karten als Ihre gelten können.

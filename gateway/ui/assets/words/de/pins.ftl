@@ -11,7 +11,6 @@ demand-no-reader = Das hat keine Wirkung, weil die Tür keinen Leser hat.
 longer-opening = Längere Öffnung für
 longer-opening-none = Niemanden
 longer-opening-hint = Für die Mitglieder dieser Gruppe bleibt die Tür länger entriegelt, etwa für den Bettentransport.
-gain-demand = { $who } verlangt zu weniger Zeiten eine PIN oder eine zweite Person.
 passage-why-second-person-needed = Die Tür verlangt zwei Personen und wartete auf die zweite.
 passage-why-pass-without-pin = Die Tür verlangte Karte und PIN, und ein Besucherpass hat keine PIN.
 

@@ -135,6 +135,7 @@ gain-unguarded = A policy that names { $who } no longer guards these doors.
 gain-passback = The anti-passback rule or the interlock of { $who } stops fewer people.
 gain-owner = Who keeps access to { $who } is decided by: { $what }.
 gain-reader = { $who } opens a door that it did not open.
+gain-demand = { $who } demands a PIN or a second person at fewer times.
 gain-pin = { $who } no longer protects its door with a PIN.
 gain-exit = { $who } becomes an exit: it opens for every known badge, also in a lockdown.
 gain-card-format = { $who } reads cards in another way, so other cards can count as yours.

@@ -11,7 +11,6 @@ demand-no-reader = This has no effect, because the door has no reader.
 longer-opening = Longer opening for
 longer-opening-none = No one
 longer-opening-hint = The door stays unlocked longer for the members of this group, such as people who move beds.
-gain-demand = { $who } demands a PIN or a second person at fewer times.
 passage-why-second-person-needed = The door needs two people, and waited for the second.
 passage-why-pass-without-pin = The door needed a card and a PIN, and a pass has no PIN.
 
