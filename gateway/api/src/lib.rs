@@ -30,7 +30,7 @@ pub use envelope::{Data, PAGE_LEN_MAX, Page, PageQuery, Read};
 pub use error::{ApiError, ErrorBody, RefusedResource};
 pub use permission::{Access, FromCloud, RESPONDER_VERBS, Scope};
 pub use spalla_shared::error_code::ErrorCode;
-pub use spalla_shared::search_text;
+pub use spalla_shared::{names, search_text};
 pub use time::Time;
 
 /// Lists in the search parameter `terms` of the API, and texts in each. Every text is compared with every record.

@@ -12,6 +12,7 @@ pub mod access_systems;
 pub mod api;
 pub mod auth;
 pub mod backup;
+mod called;
 pub mod config;
 pub mod declare;
 pub mod devices;

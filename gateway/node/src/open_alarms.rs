@@ -54,9 +54,9 @@ pub fn device_of(item: &WorkItem) -> Option<DeviceId> {
 }
 
 /// The name of whoever has taken an alarm, or is asked to.
-pub fn name_of<'a>(mesh: &'a State, actor: &'a Actor) -> &'a str {
+pub fn name_of(mesh: &State, actor: &Actor) -> String {
     let name = actor.as_str().split_once(':').map_or(actor.as_str(), |(_, name)| name);
-    if actor.as_str().starts_with("user:") { mesh.known_name(name).unwrap_or(name) } else { name }
+    if actor.as_str().starts_with("user:") { mesh.person_name(name) } else { name.to_owned() }
 }
 
 /// `groups`: the mesh group and the group of the site. `None` while an alarm may be missing, which the cloud would take for its end.
@@ -83,7 +83,7 @@ fn describe(mesh: &State, item: &WorkItem, now: Timestamp) -> ReportedAlarm {
     let device = device_of(item);
     let door = device.as_ref().and_then(|id| mesh.door_with_contact(id)).map(|door| &door.id);
     let camera = device.as_ref().and_then(|id| mesh.camera_of(id));
-    let holder = |actor: &Actor| AlarmHolder { id: actor.to_string(), title: as_entered(name_of(mesh, actor)) };
+    let holder = |actor: &Actor| AlarmHolder { id: actor.to_string(), title: as_entered(&name_of(mesh, actor)) };
     ReportedAlarm {
         id: item.id.to_string(),
         alarm: kind_of(item).map(shorten),

@@ -8,7 +8,7 @@ use spalla_api::people::list::{ListPeople, PersonQuery};
 use spalla_api::people::sessions::ListRoles;
 use spalla_api::records::audit::AuditRecord;
 use spalla_api::records::names::{AuditName, AuditNameQuery, ListAuditNames};
-use spalla_api::search_text::folded;
+use spalla_api::names::{Search, includes};
 use spalla_api::{ErrorCode, PAGE_LEN_MAX, Page, PageQuery, TEXTS_MAX};
 use std::collections::BTreeMap;
 
@@ -24,7 +24,7 @@ pub async fn in_records(client: &Client, records: Vec<&AuditRecord>) -> Result<B
 pub async fn only_person(client: &Client, text: &str) -> Result<Option<String>, ApiRefusal> {
     let query = VisitQuery { search: Some(text.trim().into()), limit: Some(PAGE_LEN_MAX), ..VisitQuery::default() };
     let visits = rows(client.call(ListVisits { query }).await)?;
-    if visits.iter().any(|visit| folded(&visit.visitor.name) == folded(text.trim())) {
+    if visits.iter().any(|visit| is_whole_name(&visit.visitor.name, text)) {
         return Ok(None);
     }
     let query = PersonQuery { called: Some(text.into()), limit: Some(1), ..PersonQuery::default() };
@@ -50,7 +50,11 @@ pub async fn meanings(client: &Client, text: &str) -> Result<Vec<String>, ApiRef
 pub async fn is_name(client: &Client, text: &str) -> Result<bool, ApiRefusal> {
     let query = AuditNameQuery { search: Some(text.into()), limit: Some(TEXTS_MAX), after: None };
     let named = client.call_if_served(ListAuditNames { query }).await?.map(|page| page.data).unwrap_or_default();
-    Ok(named.iter().any(|one| folded(&one.name) == folded(text)))
+    Ok(named.iter().any(|one| is_whole_name(&one.name, text)))
+}
+
+fn is_whole_name(name: &str, text: &str) -> bool {
+    includes(name, text) && includes(text, name)
 }
 
 /// The text and the ids, as records can have them.
@@ -77,8 +81,8 @@ async fn at_older_gateway(client: &Client, text: Option<&str>) -> Result<Vec<Aud
     for visit in visits {
         all.extend(visit.credential.into_iter().chain([visit.id]).map(|id| (id, visit.visitor.name.clone())));
     }
-    let wanted = text.unwrap_or_default().to_lowercase();
-    all.retain(|(_, name)| !name.is_empty() && name.to_lowercase().contains(&wanted));
+    let search = Search::new(text.unwrap_or_default());
+    all.retain(|(_, name)| !name.is_empty() && search.finds(name));
     Ok(all.into_iter().map(|(id, name)| AuditName { id, name }).collect())
 }
 

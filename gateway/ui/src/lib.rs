@@ -91,6 +91,7 @@ mod settings;
 mod setup;
 mod site_editor;
 mod spare_cards;
+mod right_to_left;
 mod templates;
 mod times;
 mod tokens;

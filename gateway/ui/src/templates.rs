@@ -2,7 +2,7 @@
 //! renamed field of the API fails a test and does not leave a gap on a page.
 
 use super::translations::Words;
-use super::{assets, times};
+use super::{assets, right_to_left, times};
 use fluent_bundle::{FluentArgs, FluentValue};
 use minijinja::value::{Kwargs, ValueKind};
 use minijinja::{Environment, Error, ErrorKind, State, UndefinedBehavior, Value};
@@ -17,10 +17,8 @@ const EDIT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 static TEMPLATES: LazyLock<Environment<'static>> = LazyLock::new(load);
 
 pub fn render(name: &str, context: Value) -> Result<String, Error> {
-    if cfg!(debug_assertions) {
-        return recent().get_template(name)?.render(context);
-    }
-    TEMPLATES.get_template(name)?.render(context)
+    let text = if cfg!(debug_assertions) { recent().get_template(name)?.render(context)? } else { TEMPLATES.get_template(name)?.render(context)? };
+    Ok(right_to_left::isolate(text))
 }
 
 /// Reads the files again after an edit, so that it is visible without a restart.
@@ -101,6 +99,7 @@ fn load() -> Environment<'static> {
     environment.add_filter("segment", |text: &str| super::segment(text));
     environment.add_filter("plain", |text: Value| plain(&text.to_string()));
     environment.add_filter("skip_reason", |problem: &str| spalla_api::stored_sentences::read_skip_reason(problem));
+    environment.add_test("comparable", spalla_api::names::is_comparable);
     environment.add_filter("initials", initials);
     environment.add_filter("site_name", site_name);
     environment.add_filter("role_name", role_name);

@@ -184,6 +184,7 @@ pub const DECLARED: &str = "
 
 /// About what all buildings share, about the caller or their tablet, or without a login: may answer, but has no data of the plant.
 pub const SHARED: &str = "
+    ImportWatchList
     ListBlocks ListWatchEntries AddWatchEntry ListSchedules ListHolidayCalendars ListAccessGroups ListGroupMembers ListDepartments
     ListEmergencyPlans ListDuties ListRegisters ShowRegister ListPeople ListHeldRoles ListRoles ListFlows DrawFlow ShowFlowSource
     ListRollCalls CheckFlow ListLibrary ShowLibraryItem ListPolicies ShowPolicy ListConnectors

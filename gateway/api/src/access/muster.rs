@@ -1,7 +1,7 @@
 //! The roll call of a site after an evacuation.
 
 use crate::Access::Needs;
-use crate::search_text::folded;
+use crate::names::Search;
 use crate::{Data, Page, PageQuery, Read, Scope, Time, endpoints};
 use serde::{Deserialize, Serialize};
 use spalla_shared::id::{GroupId, SiteId};
@@ -90,14 +90,14 @@ impl RollCallQuery {
     pub fn matches(&self, person: &MusterPerson) -> bool {
         let state = person.mark.as_ref().map_or("open", |mark| &mark.state);
         let texts = [Some(&person.name), person.company.as_ref(), person.host.as_ref(), person.door.as_ref().map(|door| &door.title)];
-        let search = self.search.as_deref().map(|search| folded(search.trim()));
+        let search = self.search.as_deref().map(Search::new);
         let is_in_subset = |only: &str| match only.strip_prefix("area:") {
             Some(area) => person.area.as_deref() == Some(area),
             None => person.not_reached.is_some(),
         };
         self.state.as_deref().is_none_or(|wanted| wanted == state)
             && self.only.as_deref().is_none_or(is_in_subset)
-            && search.is_none_or(|search| texts.into_iter().flatten().any(|text| folded(text).contains(&search)))
+            && search.is_none_or(|search| search.finds_in(texts.into_iter().flatten()))
     }
 }
 

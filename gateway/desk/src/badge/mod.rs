@@ -12,7 +12,9 @@
 //! ```
 
 mod bitmap;
+mod fonts;
 mod picture;
+mod shaping;
 mod text;
 
 pub use bitmap::Bitmap;
@@ -69,6 +71,12 @@ impl Label {
 }
 
 impl Badge {
+    /// Whether a font has the letters of the name, or the name has a Latin form in brackets. Blocks while it reads the system's fonts.
+    /// Any other text that cannot be written is left out.
+    pub fn has_printable_name(&self) -> bool {
+        text::printable(&self.name, true).is_some()
+    }
+
     /// The text runs along the longer side. `None`: the QR code does not fit.
     pub fn draw(&self, label: Label) -> Option<Bitmap> {
         let (across, along, margin) = (label.dots(label.width_mm), label.dots(label.length_mm), label.dots(MARGIN_MM));

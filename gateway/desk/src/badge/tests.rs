@@ -20,7 +20,7 @@ fn names_keep_their_letters_if_the_font_can_write_them() {
     for (one, other) in [("ễ", "e"), ("Ω", "O"), ("ї", "i"), ("Ж", "Щ")] {
         assert!(!are_alike(one, other), "{one}");
     }
-    for (one, other) in [("u\u{308}", "ü"), ("a\t\r\nb", "a b"), ("王", "Wang")] {
+    for (one, other) in [("u\u{308}", "ü"), ("a\t\r\nb", "a b")] {
         assert!(are_alike(one, other), "{one}");
     }
 }
@@ -42,4 +42,35 @@ fn a_picture_is_drawn_only_from_its_own_bytes() {
     assert!(!is_drawn(&svg(&format!(r#"<image width="9" height="9" href="{path}"/>"#))));
     assert!(!is_drawn(&svg(&format!("{}{}", "<g>".repeat(30_000), "</g>".repeat(30_000)))));
     assert!(!is_drawn(b"\xff\xd8\xff\xe0 cut off"));
+}
+
+#[test]
+fn each_name_of_the_table_is_printed_as_entered_or_by_the_latin_form_that_it_has() {
+    let table = include_str!("../../../../shared/src/names/table.txt");
+    let printed = |name: &str| text::printable(name, true).map(|(text, _)| text);
+    let rows = |kind: &'static str| table.lines().filter_map(move |line| line.strip_prefix(kind)).map(|row| row.split(" | "));
+    // The program's own font has these.
+    let is_built_in = |name: &&str| name.chars().all(|letter| letter < '\u{530}' || ('\u{5d0}'..='\u{64a}').contains(&letter));
+    for name in ["fits: ", "alike: ", "apart: "].into_iter().flat_map(rows).flatten().filter(is_built_in) {
+        assert_eq!(printed(name).as_deref(), Some(name));
+    }
+    // Whether the others can be printed depends on the fonts of this machine.
+    for mut row in rows("unread: ") {
+        let (own, latin) = (row.next().unwrap(), row.next().unwrap());
+        let both = format!("{own} ({latin})");
+        let expected = if printed(own).is_some() { both.as_str() } else { latin };
+        assert_eq!(printed(&both).as_deref(), Some(expected));
+    }
+    assert!(!badge("\u{40000}").has_printable_name() && badge("Vera").has_printable_name());
+}
+
+#[test]
+fn arabic_letters_join_and_hebrew_runs_from_the_right() {
+    let files = fonts::for_text("", true).unwrap();
+    let faces = [shaping::Typeface::new(&files[0]).unwrap()];
+    let glyphs = |text: &str| shaping::shape(&faces, text, true).glyphs.iter().map(|glyph| glyph.id).collect::<Vec<_>>();
+    assert_eq!(glyphs("טל כהן"), ["ן", "ה", "כ", " ", "ל", "ט"].map(glyphs).concat());
+    assert_eq!(glyphs("טל Ab"), ["A", "b", " ", "ל", "ט"].map(glyphs).concat());
+    // The final, medial and initial forms.
+    assert_eq!(glyphs("حسن"), ["\u{fee6}", "\u{feb4}", "\u{fea3}"].map(glyphs).concat());
 }

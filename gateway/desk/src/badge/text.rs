@@ -1,8 +1,11 @@
-//! Writes text as large as its area allows, in DejaVu Sans Condensed.
+//! Writes text as large as its area allows. A text is written in its own letters or not at all.
 
 use super::bitmap::{Area, Bitmap};
-use ab_glyph::{Font, FontRef, ScaleFont, point};
+use super::fonts::{self, FontFile};
+use super::shaping::{Typeface, shape};
+use ab_glyph::{Font, ScaleFont, point};
 use icu_normalizer::ComposingNormalizerBorrowed;
+use spalla_shared::names;
 
 /// Characters that are laid out. No label has room for more.
 const TEXT_LEN_MAX: usize = 200;
@@ -21,15 +24,22 @@ impl Style {
 
 /// A text that does not fit at the smallest size ends with an ellipsis.
 pub fn write(page: &mut Bitmap, area: Area, text: &str, style: Style) {
-    let file = if style.is_bold { dejavu::sans_condensed::bold() } else { dejavu::sans_condensed::regular() };
-    let Ok(font) = FontRef::try_from_slice(file) else { return };
-    let (size, lines) = fit(&font, &printable(&font, text), area, style);
-    let scaled = font.as_scaled(size);
-    let mut baseline = area.y as f32 + (area.height as f32 - size * lines.len() as f32) / 2.0 + scaled.ascent();
+    let Some((text, files)) = printable(text, style.is_bold) else { return };
+    let Some(fonts) = files.iter().map(Typeface::new).collect::<Option<Vec<_>>>() else { return };
+    let is_right_to_left = unicode_bidi::get_base_direction(text.as_str()) == unicode_bidi::Direction::Rtl;
+    // The first font decides the height of a line.
+    let em_share = |font: &Typeface| font.outlines.units_per_em().unwrap_or(1.0) / font.outlines.height_unscaled();
+    let width = |size: f32, line: &str| shape(&fonts, line.trim_end(), is_right_to_left).width * size * em_share(&fonts[0]);
+    let (size, lines) = fit(width, &text, area, style);
+    let em = size * em_share(&fonts[0]);
+    let mut baseline = area.y as f32 + (area.height as f32 - size * lines.len() as f32) / 2.0 + fonts[0].outlines.as_scaled(size).ascent();
     for line in lines {
-        let mut x = area.x as f32 + if style.is_right { area.width as f32 - width(&font, size, &line) } else { 0.0 };
-        for id in line.chars().map(|letter| font.glyph_id(letter)) {
-            if let Some(outline) = font.outline_glyph(id.with_scale_and_position(size, point(x.round(), baseline.round()))) {
+        let line = shape(&fonts, line.trim_end(), is_right_to_left);
+        let left = area.x as f32 + if style.is_right { area.width as f32 - line.width * em } else { 0.0 };
+        for glyph in line.glyphs {
+            let font = &fonts[glyph.font];
+            let place = point((left + glyph.x * em).round(), (baseline - glyph.y * em).round());
+            if let Some(outline) = font.outlines.outline_glyph(glyph.id.with_scale_and_position(em / em_share(font), place)) {
                 let corner = outline.px_bounds().min;
                 outline.draw(|x, y, coverage| {
                     if coverage > 0.45 {
@@ -37,36 +47,33 @@ pub fn write(page: &mut Bitmap, area: Area, text: &str, style: Style) {
                     }
                 });
             }
-            x += scaled.h_advance(id);
         }
         baseline += size;
     }
 }
 
-/// One line. Scripts that the font lacks, or that need more than one letter after the other, are written in Latin letters.
-fn printable(font: &FontRef, text: &str) -> String {
-    let mut printable = String::new();
-    for letter in ComposingNormalizerBorrowed::new_nfc().normalize(text).chars().take(TEXT_LEN_MAX) {
-        let needs_shaping = matches!(letter, '\u{590}'..='\u{109f}' | '\u{fb1d}'..='\u{feff}');
-        match letter {
-            _ if letter.is_control() || letter.is_whitespace() => printable.push(' '),
-            _ if needs_shaping || font.glyph_id(letter).0 == 0 => printable.push_str(any_ascii::any_ascii_char(letter)),
-            _ => printable.push(letter),
-        }
-    }
-    printable.split_whitespace().collect::<Vec<_>>().join(" ")
+/// The first form of the text that the fonts can write, as one line, and these fonts.
+pub fn printable(text: &str, is_bold: bool) -> Option<(String, Vec<FontFile>)> {
+    names::forms(text).find_map(|form| {
+        let letters: String = ComposingNormalizerBorrowed::new_nfc().normalize(form).chars().take(TEXT_LEN_MAX).collect();
+        let words = letters.split(|letter: char| letter.is_control() || letter.is_whitespace());
+        let line = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ");
+        fonts::for_text(&line, is_bold).map(|files| (line, files))
+    })
 }
 
-/// The size in dots, and the lines.
-fn fit(font: &FontRef, text: &str, area: Area, style: Style) -> (f32, Vec<String>) {
+/// The size in dots, and the lines. `width`: that of a line at a size.
+fn fit(width: impl Fn(f32, &str) -> f32, text: &str, area: Area, style: Style) -> (f32, Vec<String>) {
     let mut size = area.height as f32 / f32::from(style.lines);
     let smallest = size * 0.6 / f32::from(style.lines);
     loop {
-        let fits = |line: &str| width(font, size, line.trim_end()) <= area.width as f32;
+        let fits = |line: &str| width(size, line) <= area.width as f32;
         let mut lines = wrap(text, (area.height as f32 / size) as usize, fits);
         if size <= smallest || lines.iter().all(|line| fits(line)) {
             for line in lines.iter_mut().filter(|line| !fits(line)) {
-                while !fits(&format!("{line}…")) && line.pop().is_some() {}
+                let ends: Vec<usize> = line.char_indices().map(|(at, _)| at).collect();
+                let fitting = ends.partition_point(|end| fits(&format!("{}…", &line[..*end])));
+                line.truncate(ends[fitting.saturating_sub(1)]);
                 line.push('…');
             }
             return (size, lines);
@@ -86,8 +93,4 @@ fn wrap(text: &str, lines_max: usize, fits: impl Fn(&str) -> bool) -> Vec<String
         }
     }
     lines
-}
-
-fn width(font: &FontRef, size: f32, text: &str) -> f32 {
-    text.chars().map(|letter| font.as_scaled(size).h_advance(font.glyph_id(letter))).sum()
 }

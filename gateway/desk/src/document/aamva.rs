@@ -3,8 +3,8 @@
 //! The offsets in the header are ignored. Issuers get them wrong, and scanners drop or replace the control characters that they count.
 
 use super::model::{Document, Kind, ReadError};
-use super::name::Name;
 use jiff::civil::Date;
+use spalla_shared::names::DocumentName as Name;
 use std::collections::BTreeMap;
 
 const ID_LEN: usize = 3;
@@ -31,13 +31,17 @@ fn read_subfile(issuer: &str, text: &str) -> Result<Document, ReadError> {
         fields = joined(&text[first..])?;
     }
     let field = |ids: &[&str]| ids.iter().find_map(|id| fields.get(id).copied().filter(|value| is_given(value)));
+    let with_middle = |given: &str| format!("{given} {}", field(&["DAD"]).unwrap_or_default());
     let name = match (field(&["DCS", "DAB"]), field(&["DAC", "DCT"]), field(&["DAA"])) {
-        (Some(surname), Some(given), _) => Name::new(surname, &format!("{given} {}", field(&["DAD"]).unwrap_or_default())),
+        (Some(surname), Some(given), _) => Name::new(surname, &with_middle(given)),
         (_, _, Some(whole)) => whole_name(whole),
         // An interrupted scan must not look like somebody with a single name.
         (Some(surname), None, None) if fields.contains_key("DAC") || fields.contains_key("DCT") => Name::new(surname, ""),
+        (None, Some(given), None) if fields.contains_key("DCS") => Name::new("", &with_middle(given)),
         _ => None,
     };
+    let is_truncated = ["DDE", "DDF", "DDG"].iter().any(|id| fields.get(id) == Some(&"T"));
+    let name = name.map(|name| name.truncated(is_truncated));
     let of_issuer = if CANADIAN_ISSUERS.split(' ').any(|known| known == issuer) { "CAN" } else { "USA" };
     let country = field(&["DCG"]).filter(|country| matches!(*country, "USA" | "CAN" | "MEX")).unwrap_or(of_issuer);
     Document::new(kind, country, field(&["DBA"]).and_then(date), field(&["DAQ"]).unwrap_or_default(), name)
@@ -96,7 +100,8 @@ fn begins_field(text: &str, at: usize) -> bool {
 
 /// `SURNAME,FIRST,MIDDLE`; in Pennsylvania, `FIRST MIDDLE SURNAME`.
 fn whole_name(text: &str) -> Option<Name> {
-    let (surname, given) = text.split_once([',', '$']).or_else(|| text.rsplit_once(' ').map(|(given, surname)| (surname, given)))?;
+    let turned = || text.rsplit_once(' ').map(|(given, surname)| (surname, given));
+    let (surname, given) = text.split_once([',', '$']).or_else(turned).unwrap_or((text, ""));
     Name::new(surname, given)
 }
 

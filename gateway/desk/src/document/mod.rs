@@ -3,12 +3,11 @@
 
 mod aamva;
 mod model;
-mod name;
 mod zone;
 
 use jiff::civil::Date;
 pub use model::{Document, Kind, ReadError};
-pub use name::Name;
+pub use spalla_shared::names::DocumentName as Name;
 
 /// Bytes. A PDF417 code holds at most 1,850 letters.
 pub const SCAN_LEN_MAX: usize = 4096;

@@ -1,7 +1,7 @@
 //! What is kept of a scan.
 
-use super::name::Name;
 use jiff::civil::Date;
+use spalla_shared::names::DocumentName as Name;
 
 const NUMBER_END_LEN: usize = 4;
 

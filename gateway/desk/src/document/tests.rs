@@ -90,3 +90,24 @@ fn a_name_matches_in_every_spelling_and_no_other_name_does() {
         others.split(';').for_each(|invited| assert!(!name.matches(invited), "{invited} is not {name}"));
     }
 }
+
+#[test]
+fn single_names_and_names_that_are_cut_short_match() {
+    let passport = |name: &str| format!("P<D<<{name:<<39}{}", &PASSPORT[44..]);
+    let card = |name: &str| format!("{}{name:<<30}", &CARD.replace('\n', "")[..60]);
+    let cut_licence = LICENCE.replace("DDEN", "DDET");
+    for (scan, same, other) in [
+        (passport("<<HARPREET"), "Harpreet", "Harpreet Singh"),
+        (passport("SUKARTI<<FNU"), "Sukarti", "Dewi Sukarti"),
+        (passport("WICKRAMASINGHE<ARACHCHIGE<<CHANDRASIR<K"), "Chandrasiri Kumara Wickramasinghe", "Kumara Silva"),
+        (card("VAN<DER<HEIJDEN<BOSCH<<MAXIMIL"), "Maximiliaan van der Heijden", "Max van der Heijden"),
+        (card("BOSCH<<MAXIMIL"), "Maximil Bosch", "Maximiliaan Bosch"),
+        (LICENCE.replace("DCSADAMS", "DCSLNU"), "Amanda Jo", "Amanda Adams"),
+        (LICENCE.replace("DCSADAMS", "DCSNONE"), "Amanda Jo", "Amanda Adams"),
+        (cut_licence, "Amanda Adamson", "Amanda Adler"),
+        (LICENCE.to_owned(), "アマンダ (Amanda Adams)", "Amanda Adamson"),
+    ] {
+        let name = read(&scan, TODAY).unwrap().name;
+        assert!(name.matches(same) && !name.matches(other), "{name}");
+    }
+}

@@ -1,9 +1,9 @@
 //! The machine-readable zone of ICAO Doc 9303. Nothing is repaired: a wrong check digit is an error.
 
 use super::model::{Document, Kind, ReadError};
-use super::name::Name;
 use jiff::civil::Date;
 use mrz::MrzDate;
+use spalla_shared::names::DocumentName as Name;
 
 /// A year of expiry that is further ahead belongs to the last century.
 const YEARS_AHEAD_MAX: i16 = 50;
@@ -26,7 +26,9 @@ pub fn read(scan: &str, today: Date) -> Result<Document, ReadError> {
     }
     let kind = if text.starts_with('P') { Kind::Passport } else { Kind::IdCard };
     let country = if zone.issuing_country == "D" { "DEU" } else { &zone.issuing_country };
-    let name = Name::new(&zone.surname, &zone.given_names);
+    // A name that fills its field may be cut short. The field ends the first of two lines, or the third.
+    let name_end = if text.len() == 90 { text.len() } else { text.len() / 2 };
+    let name = Name::new(&zone.surname, &zone.given_names).map(|name| name.truncated(!text[..name_end].ends_with('<')));
     Document::new(kind, country, expiry(zone.date_of_expiry, today), zone.full_document_number(), name)
 }
 

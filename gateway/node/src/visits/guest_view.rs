@@ -61,7 +61,7 @@ pub fn guest_view(mesh: &State, visit: &Visit, organisation: &str, now: Timestam
         building: visit.site.as_ref().map(|site| building_view(mesh, site, organisation)).unwrap_or_default(),
         name: visit.visitor.name.to_string(),
         company: text(&visit.visitor.company),
-        host: visit.host.as_ref().map(|host| mesh.person_name(host)),
+        host: visit.host.as_ref().map(|host| mesh.name_for_guests(host)),
         room: visit.room.as_ref().map(|room| mesh.place_title(room)),
         from: from.or(visit.from).map(Time),
         until: until.or(visit.until).map(Time),

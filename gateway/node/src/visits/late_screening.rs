@@ -121,7 +121,7 @@ fn candidates(site: &State) -> Vec<Candidate> {
 impl Cause {
     fn has_missed(&self, Candidate { visitor, journey, asked, .. }: &Candidate) -> bool {
         let is_hit = match &self.wanted {
-            Wanted::Listed(entry) => is_match(entry, visitor, &journey.name_key),
+            Wanted::Listed(entry) => is_match(entry, visitor),
             Wanted::Blocked(blocked) => blocked.resembles(visitor, journey),
         };
         let mut steps = journey.steps.iter();

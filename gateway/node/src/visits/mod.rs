@@ -24,4 +24,4 @@ pub use printers::{Printers, can_print};
 pub use reception::Reception;
 pub use register::Register;
 pub use screening::open_entries;
-pub use watch_list::is_match;
+pub use watch_list::Description;

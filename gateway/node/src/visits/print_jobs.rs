@@ -159,6 +159,8 @@ impl PrintJobs {
         let printer = printer.ok_or("no-printer")?;
         let code = (self.pass_text)(visit).filter(|_| can_print(&self.register(), visit)).ok_or("no-pass")?;
         let (plain, only_for) = self.printers.badge(visit);
+        let checked = tokio::task::spawn_blocking(move || plain.has_printable_name().then_some(plain)).await;
+        let plain = checked.ok().flatten().ok_or("no-font")?;
         let badge = Badge { code, photo: self.photos.read(id, visit).await, ..plain };
         let others = timeout(CODE_WAIT_MAX, Box::pin(self.other_codes(visit))).await;
         let mut labels = vec![badge.clone()];

@@ -9,6 +9,7 @@ use spalla_engine::state::visit::{Visit, Visitor};
 use spalla_engine::visits::hours::Hours;
 use spalla_engine::visits::{conditions, namesakes};
 use spalla_shared::id::PersonId;
+use spalla_shared::names::Screened;
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -34,13 +35,14 @@ pub fn open_entries(mesh: &GroupRef, group: &GroupRef, visit: &Visit) -> Vec<Arc
 
 /// Whoever is kept out by the kind of their visit can register once more, as an ordinary visitor or for another bed.
 fn kept_out_namesakes(building: &State, visit: &Visit, journey: &Journey, now: Timestamp) -> Vec<Arc<str>> {
+    let name = Screened::new(&visit.visitor.name);
     let has_address =
         |other: &Visitor| other.email.as_deref().zip(visit.visitor.email.as_deref()).is_some_and(|(a, b)| a.eq_ignore_ascii_case(b));
     let is_kept_out = |other: &Visit, of_other: &Journey| {
         visit.state.is_present()
             && of_other.visit_kind.is_some()
             && of_other.instance != journey.instance
-            && (of_other.name_key == journey.name_key || has_address(&other.visitor))
+            && (Screened::new(&other.visitor.name).has_words_of(&name) || has_address(&other.visitor))
             && Hours::of(building, other).is_on_day_of(now)
             && conditions::current_obstacle(building, other, now).is_some()
     };
@@ -59,7 +61,7 @@ fn resembling_blocks(state: &State, visitor: &Visitor, journey: &Journey) -> Vec
 /// What the visits of a blocked visitor say about them.
 pub(super) struct BlockedVisitor {
     id: PersonId,
-    name_keys: BTreeSet<Arc<str>>,
+    names: BTreeSet<Arc<str>>,
     /// In lower case.
     emails: BTreeSet<String>,
 }
@@ -67,18 +69,19 @@ pub(super) struct BlockedVisitor {
 impl BlockedVisitor {
     pub fn of(state: &State, block: &Block) -> Option<Self> {
         let BlockTarget::Person(id) = &block.target else { return None };
-        let mut blocked = Self { id: id.clone(), name_keys: BTreeSet::new(), emails: BTreeSet::new() };
+        let mut blocked = Self { id: id.clone(), names: BTreeSet::new(), emails: BTreeSet::new() };
         for visit in state.kept_journeys(id, |_, journey| journey.visitor_id == *id) {
-            blocked.name_keys.extend(visit.journey.as_ref().map(|journey| journey.name_key.clone()));
+            blocked.names.insert(visit.visitor.name.clone());
             blocked.emails.extend(visit.visitor.email.as_deref().map(str::to_lowercase));
         }
-        (!blocked.name_keys.is_empty()).then_some(blocked)
+        (!blocked.names.is_empty()).then_some(blocked)
     }
 
     /// Whether another visitor may be the same person. Anybody can leave out their address, misspell their name or name another host, and
     /// a visit keeps the visitor id that it was entered with.
     pub fn resembles(&self, visitor: &Visitor, journey: &Journey) -> bool {
         let has_address = || visitor.email.as_ref().is_some_and(|email| self.emails.contains(&email.to_lowercase()));
-        journey.visitor_id != self.id && (self.name_keys.contains(&journey.name_key) || has_address())
+        let has_name = || self.names.iter().any(|name| Screened::new(name).has_words_of(&Screened::new(&visitor.name)));
+        journey.visitor_id != self.id && (has_name() || has_address())
     }
 }

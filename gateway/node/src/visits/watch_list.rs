@@ -3,47 +3,43 @@
 use spalla_engine::State;
 use spalla_engine::state::visit::Visitor;
 use spalla_engine::state::watch_list::WatchEntry;
-use spalla_shared::names::name_key;
+use spalla_shared::names::Screened;
+use spalla_shared::search_text::compact;
 use std::sync::Arc;
-
-/// Jaro-Winkler similarity from which two words count as the same.
-const SIMILARITY_MIN: f64 = 0.85;
 
 /// The ids of the entries that may be about the visitor.
 pub fn matching_entries(mesh: &State, visitor: &Visitor) -> Vec<Arc<str>> {
-    let key = name_key(&visitor.name);
-    mesh.watch_entries().filter(|(_, entry)| is_match(entry, visitor, &key)).map(|(id, _)| id.clone()).collect()
+    let visitor = Description::of_visitor(visitor);
+    mesh.watch_entries().filter(|(_, entry)| Description::of_entry(entry).fits(&visitor)).map(|(id, _)| id.clone()).collect()
 }
 
-/// `key`: the name of the visitor as names are compared.
-pub fn is_match(entry: &WatchEntry, visitor: &Visitor, key: &str) -> bool {
-    let plain = |text: &Option<Arc<str>>| Some(text.as_ref()?.to_lowercase().replace([' ', '-'], ""));
-    let are_equal = |one: &Option<Arc<str>>, other: &Option<Arc<str>>| one.is_some() && plain(one) == plain(other);
-    are_equal(&entry.email, &visitor.email)
-        || are_equal(&entry.plate, &visitor.plate)
-        || entry.names.iter().any(|name| are_similar(&name_key(name), key))
+pub fn is_match(entry: &WatchEntry, visitor: &Visitor) -> bool {
+    Description::of_entry(entry).fits(&Description::of_visitor(visitor))
 }
 
-/// Each word of the shorter name has a similar one in the other, in any order. Of long names, two words are enough: titles and further first
-/// names come and go. A single word matches only a single word, or everybody with that first name would.
-fn are_similar(one: &str, other: &str) -> bool {
-    let [one, other] = [one, other].map(|name| name.split(' ').collect::<Vec<_>>());
-    let (short, mut long) = if one.len() <= other.len() { (one, other) } else { (other, one) };
-    let needed = if long.len() == 1 { 1 } else { short.len().saturating_sub(1).max(2) };
-    let mut found = 0;
-    let mut is_any_whole = false;
-    // Initials last, so that they take no word that has a better partner.
-    let (words, initials): (Vec<&str>, Vec<&str>) = short.into_iter().partition(|word| word.len() > 1);
-    for word in words.into_iter().chain(initials) {
-        let is_initial = |one: &str, other: &str| one.len() == 1 && other.starts_with(one);
-        let whole = long.iter().position(|other| word.len() > 1 && strsim::jaro_winkler(word, other) >= SIMILARITY_MIN);
-        is_any_whole |= whole.is_some();
-        if let Some(place) = whole.or_else(|| long.iter().position(|other| is_initial(word, other) || is_initial(other, word))) {
-            long.swap_remove(place);
-            found += 1;
-        }
+/// What is compared, in the form in which it is.
+pub struct Description {
+    names: Vec<Screened>,
+    email: Option<String>,
+    plate: Option<String>,
+}
+
+impl Description {
+    pub fn of_entry(entry: &WatchEntry) -> Self {
+        let names = entry.names.iter().map(|name| Screened::new(name)).collect();
+        Self { names, email: entry.email.as_deref().map(compact), plate: entry.plate.as_deref().map(compact) }
     }
-    found >= needed && is_any_whole
+
+    pub fn of_visitor(visitor: &Visitor) -> Self {
+        let names = vec![Screened::new(&visitor.name)];
+        Self { names, email: visitor.email.as_deref().map(compact), plate: visitor.plate.as_deref().map(compact) }
+    }
+
+    pub fn fits(&self, other: &Self) -> bool {
+        (self.email.is_some() && self.email == other.email)
+            || (self.plate.is_some() && self.plate == other.plate)
+            || self.names.iter().any(|name| other.names.iter().any(|other| name.resembles(other)))
+    }
 }
 
 #[cfg(test)]
@@ -62,7 +58,7 @@ mod tests {
             by: Actor::system(),
             added_at: Timestamp(0),
         };
-        let matches = |listed: &str, visitor: Visitor| is_match(&entry(listed), &visitor, &name_key(&visitor.name));
+        let matches = |listed: &str, visitor: Visitor| is_match(&entry(listed), &visitor);
         let named = |name: &str| Visitor { name: name.into(), ..Visitor::default() };
         for (listed, visitor) in [
             ("Jürgen Müller", "MUELLER, Juergen"),

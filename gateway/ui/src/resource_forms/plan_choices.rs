@@ -116,7 +116,9 @@ impl PlanChoices {
         if people.is_none() && !named.is_empty() {
             people = list(Some(named.join(","))).await;
         }
-        for person in people.into_iter().flat_map(|people| people.data) {
+        let mut people = people.map(|people| people.data).unwrap_or_default();
+        spalla_api::names::tell_apart(people.iter_mut().map(|person| (&mut person.name, person.id.as_str())));
+        for person in people {
             let name = if person.name.is_empty() { &person.id } else { &person.name };
             self.recipients.push(Choice::titled(format!("user:{}", person.id), name));
         }

@@ -48,8 +48,19 @@ impl State {
         self.person(id).map(|person| &*person.name).filter(|name| !name.is_empty())
     }
 
-    /// The name of a person or the title of a team, or else the id.
+    /// The name of a person, followed by their id if somebody else has that name too. For every row, list and export; not for `apply`.
+    pub fn distinct_name(&self, id: &str) -> Option<String> {
+        let name = self.known_name(id)?;
+        Some(if self.people.is_shared_name(name) { spalla_shared::names::with_id(name, id) } else { name.to_owned() })
+    }
+
+    /// [`Self::distinct_name`], the title of a team, or else the id.
     pub fn person_name(&self, id: &str) -> String {
+        self.distinct_name(id).unwrap_or_else(|| self.name_for_guests(id))
+    }
+
+    /// As [`Self::person_name`], but a name stands alone: an id is often an address, which visitors must not learn.
+    pub fn name_for_guests(&self, id: &str) -> String {
         match id.strip_prefix(spalla_shared::recipient::DUTY) {
             Some(team) => permission::role(self, permission::known_assignment(self, team).0).title.to_string(),
             None => self.known_name(id).unwrap_or(id).to_owned(),

@@ -2,7 +2,7 @@
 //!
 //! Only equal people are shared, and a change replaces the person, so no group can observe another one.
 
-use super::person_names::{NameIndex, fold, has_name, is_same};
+use super::person_names::{NameIndex, Namesakes, fold, has_name, is_same};
 use super::shared_map::SharedMap;
 use serde::{Deserialize, Deserializer, Serialize};
 use spalla_shared::id::{PersonId, RoleName};
@@ -24,6 +24,8 @@ pub struct DeclaredPeople {
     by_id: SharedMap<PersonId, Arc<Person>>,
     #[serde(skip)]
     names: NameIndex,
+    #[serde(skip)]
+    namesakes: Namesakes,
     /// How often each entry occurs in the roles of active people.
     #[serde(skip)]
     roles: BTreeMap<RoleName, usize>,
@@ -67,6 +69,11 @@ impl DeclaredPeople {
         PersonId: Borrow<Q>,
     {
         self.by_id.get(id).map(Arc::as_ref)
+    }
+
+    /// Whether several people have this full name. Not for `apply`.
+    pub fn is_shared_name(&self, name: &str) -> bool {
+        self.namesakes.is_shared(name)
     }
 
     /// The entries in the roles of active people, each once.
@@ -117,6 +124,7 @@ impl DeclaredPeople {
         let person = SHARED.lock().unwrap_or_else(PoisonError::into_inner).share(person);
         self.remove(&id);
         self.names.add(&person);
+        self.namesakes.add(&person);
         for role in person.roles.iter().filter(|_| person.is_active()) {
             *self.roles.entry(role.clone()).or_default() += 1;
         }
@@ -126,6 +134,7 @@ impl DeclaredPeople {
     pub fn remove(&mut self, id: &str) -> Option<Arc<Person>> {
         let person = self.by_id.remove(id)?;
         self.names.remove(&person);
+        self.namesakes.remove(&person);
         for role in person.roles.iter().filter(|_| person.is_active()) {
             match self.roles.get_mut(role) {
                 Some(count) if *count > 1 => *count -= 1,

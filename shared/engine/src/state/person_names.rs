@@ -1,7 +1,8 @@
 //! The names by which other systems know a person: the id in any case, the user name at the identity provider, and the e-mail address.
 
-use super::shared_map::SharedSet;
+use super::shared_map::{SharedMap, SharedSet};
 use spalla_shared::id::PersonId;
+use spalla_shared::names::identity;
 use spalla_shared::resource::Person;
 use spalla_shared::unicode::Letter;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -23,6 +24,28 @@ impl NameIndex {
     pub fn ids(&self, folded: &str) -> impl Iterator<Item = &PersonId> + use<'_> {
         let wanted = hash(folded);
         self.0.range((wanted, PersonId::default())..).take_while(move |(own, _)| *own == wanted).map(|(_, id)| id)
+    }
+}
+
+/// How many people have each full name, by a hash of its identity. Only for showing names, because hashes differ between builds.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Namesakes(SharedMap<u64, u32>);
+
+impl Namesakes {
+    pub fn add(&mut self, person: &Person) {
+        *self.0.get_or_insert_with(hash(&identity(&person.name)), || 0) += 1;
+    }
+
+    pub fn remove(&mut self, person: &Person) {
+        let key = hash(&identity(&person.name));
+        match self.0.get_mut(&key) {
+            Some(count) if *count > 1 => *count -= 1,
+            _ => _ = self.0.remove(&key),
+        }
+    }
+
+    pub fn is_shared(&self, name: &str) -> bool {
+        self.0.get(&hash(&identity(name))).is_some_and(|count| *count > 1)
     }
 }
 

@@ -23,6 +23,7 @@ mod spare_cards;
 mod systems;
 pub(super) mod titles;
 pub mod visits;
+mod watch_import;
 pub mod watch_list;
 
 use super::Routes;
@@ -48,5 +49,6 @@ pub fn routes() -> Routes {
         .merge(spare_cards::routes())
         .merge(systems::routes())
         .merge(visits::routes())
+        .merge(watch_import::routes())
         .merge(watch_list::routes())
 }

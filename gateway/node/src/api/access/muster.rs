@@ -10,6 +10,7 @@ use spalla_api::access::muster::{
     FinishRollCall, LabelRollCall, ListNotReached, ListRollCalls, MarkInRollCall, MarkRequest, MusterArea, MusterDoor, MusterLinks,
     MusterList, MusterMark, MusterMessage, MusterPerson, MusterTotals, NotReachedPerson, RollCallChanged, RollCallSummary, ShowRollCall,
 };
+use spalla_api::names::tell_apart;
 use spalla_api::search_text::folded;
 use spalla_api::{ApiError, Data, Page, Read, Time};
 use spalla_consensus::GroupRef;
@@ -190,6 +191,7 @@ fn list(mesh: &spalla_engine::State, entries: Vec<Entry>) -> (Vec<MusterPerson>,
     for person in &mut people {
         person.area = person.door.as_ref().and_then(|door| areas.get(door.id.as_str())).map(|area| area.shown_title());
     }
+    tell_apart(people.iter_mut().map(|person| (&mut person.name, person.id.as_str())));
     people.sort_by_cached_key(|person| position(&person.name, &person.id));
     (people, totals)
 }
@@ -245,7 +247,7 @@ fn row(mesh: &spalla_engine::State, entry: Entry) -> MusterPerson {
     });
     MusterPerson {
         id: entry.person.to_string(),
-        name: entry.name,
+        name: mesh.distinct_name(&entry.person).filter(|_| mesh.known_name(&entry.person) == Some(entry.name.as_str())).unwrap_or(entry.name),
         phone: entry.phone.as_deref().map(str::to_owned),
         kind: entry.kind.as_str().into(),
         company: entry.company.as_deref().map(str::to_owned),

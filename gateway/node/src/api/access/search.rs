@@ -6,7 +6,7 @@ use crate::api::{App, Routes};
 use crate::auth::Principal;
 use spalla_api::access::muster::MusterPerson;
 use spalla_api::access::search::{FoundDevice, FoundPerson, SearchBuildings, SearchResults};
-use spalla_api::search_text::folded;
+use spalla_api::names::Search;
 use spalla_api::{ApiError, Read};
 use spalla_engine::state::DeviceState;
 use spalla_shared::id::SiteId;
@@ -23,12 +23,13 @@ pub fn routes() -> Routes {
 }
 
 async fn find(app: App, principal: Principal, SearchBuildings { query }: SearchBuildings) -> Result<Read<SearchResults>, ApiError> {
-    let text = folded(query.text.trim());
+    let text = query.text.trim();
     if text.chars().count() < TEXT_LEN_MIN {
         return Err(ApiError::invalid(format!("`text` needs at least {TEXT_LEN_MIN} characters")));
     }
     let limit = query.limit.unwrap_or(LIMIT_DEFAULT).clamp(1, LIMIT_MAX);
-    let contains = |field: &str| folded(field).contains(&text);
+    let search = Search::new(text);
+    let contains = |field: &str| search.finds(field);
     let reachability = Reachability::of(&app).await;
     let (devices, sites) = {
         let state = app.group.state().read();

@@ -12,7 +12,7 @@ use spalla_api::access::systems::{
     SystemRecord, SystemRecordState,
 };
 use spalla_api::access::visits::guests::SystemCode;
-use spalla_api::search_text::folded;
+use spalla_api::names::Search;
 use spalla_api::{ApiError, Data, Read, Time};
 use spalla_consensus::GroupRef;
 use spalla_engine::command::LedgerCommand;
@@ -51,13 +51,13 @@ async fn show(app: App, ShowAccessSystem { name, query }: ShowAccessSystem) -> R
         return Ok(app.read(shown));
     };
     let (mut rows, everybody) = (Vec::new(), survey.everybody());
-    let search = folded(query.search.unwrap_or_default().trim());
+    let search = Search::new(&query.search.unwrap_or_default());
     let each = survey.for_each(everybody, |standing| {
         let Some(row) = row(groups, &system, &standing) else { return };
         *shown.counts.entry(row.state).or_default() += 1;
         let holder = row.holder.as_ref().map(|holder| format!("{} {}", holder.title, holder.id)).unwrap_or_default();
         let text = format!("{holder} {}", row.id.unwrap_or_default()).to_lowercase();
-        if folded(&text).contains(&search) {
+        if search.finds(&text) {
             let rank = if row.reason.as_deref() == Some("never-stored") { SystemRecordState::Removing } else { row.state };
             rows.push((format!("{} {text}", rank as u8), row));
         }

@@ -1,7 +1,7 @@
 //! What the rows about access refer to, as people read it.
 
 use spalla_api::access::rules::Titled;
-use spalla_api::search_text::folded;
+use spalla_api::names::Search;
 use spalla_engine::State;
 use spalla_shared::id::{DeviceId, SiteId};
 
@@ -11,7 +11,7 @@ pub(in crate::api) fn titled(id: &str, title: Option<&str>) -> Titled {
 }
 
 pub(in crate::api) fn person(mesh: &State, id: &str) -> Titled {
-    titled(id, mesh.known_name(id))
+    titled(id, mesh.distinct_name(id).as_deref())
 }
 
 pub(in crate::api) fn door(mesh: &State, id: &DeviceId) -> Titled {
@@ -37,5 +37,5 @@ pub(super) fn schedule(mesh: &State, name: &str) -> Titled {
 /// The position in a list by title, if the id or the title contains `search`.
 pub(super) fn position(titled: &Titled, search: Option<&str>) -> Option<String> {
     let key = format!("{} {}", titled.title.to_lowercase(), titled.id);
-    search.is_none_or(|search| folded(&key).contains(&folded(search.trim()))).then_some(key)
+    search.is_none_or(|search| Search::new(search).finds(&key)).then_some(key)
 }

@@ -210,7 +210,7 @@ fn row(app: &App, sight: &Sight, site: &SiteId, item: &WorkItem) -> OpenAlarm {
     let may_answer = sight.may_answer(&mesh, item, Some(site));
     let (WorkItemKind::Approval { question: text, .. } | WorkItemKind::Task { title: text, .. }) = &item.kind;
     let (device, watched_by) = (device_of(item), camera_of(&mesh, item));
-    let named = |actor: &Actor| Titled { id: actor.to_string(), title: open_alarms::name_of(&mesh, actor).to_owned() };
+    let named = |actor: &Actor| Titled { id: actor.to_string(), title: open_alarms::name_of(&mesh, actor) };
     let picture = app.alarm_pictures.get(&item.id);
     let alarm = item.data.get("alarm").and_then(|alarm| alarm.as_str());
     let profile = device.as_ref().and_then(|id| mesh.profile(&mesh.device(id)?.profile));

@@ -45,7 +45,10 @@ async fn timeline(
 ) -> Result<Read<Vec<TimelineStep>>, ApiError> {
     let (key, details) = instance_with_trace(&app, &principal, id).await?;
     let plan = find_plan(&app, &key)?;
-    let people = app.group.state().read().all_people().map(|person| (format!("user:{}", person.id), person.name.to_string())).collect();
+    let people = {
+        let mesh = app.group.state().read();
+        mesh.all_people().map(|person| (format!("user:{}", person.id), mesh.distinct_name(&person.id).unwrap_or_default())).collect()
+    };
     let steps = diagram::timeline(&plan, &json!(details), &people).into_iter().map(|moment| TimelineStep {
         at: moment.at,
         title: moment.title,

@@ -145,9 +145,8 @@ impl<'a> StartInput<'a> {
                 near.map(|known| (pool_title(mesh, &known.pool.name), &*known.pool.name)).collect()
             }
             InputKind::Requester => {
-                let name = mesh.person_name(self.starter);
-                let is_shared = mesh.all_people().any(|other| *other.name == *name && *other.id != *self.starter);
-                property.insert("default".into(), if is_shared { self.starter.into() } else { name.into() });
+                let name = mesh.name_for_guests(self.starter);
+                property.insert("default".into(), if mesh.people.is_shared_name(&name) { self.starter.into() } else { name.into() });
                 Vec::new()
             }
             _ => Vec::new(),

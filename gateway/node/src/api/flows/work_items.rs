@@ -50,7 +50,7 @@ async fn list(app: App, principal: Principal, ListWorkItems { query }: ListWorkI
         Some(other) => return Err(ApiError::invalid(format!("invalid `state` `{other}`; use open or claimed"))),
     };
     let sight = Sight::of(&app, &principal);
-    let search = query.search.as_deref().map(str::to_lowercase);
+    let search = query.search.as_deref().map(spalla_api::names::Search::new);
     let flows = query.form.as_deref().map(|form| versions::with_form(&app, form));
     let mut totals = BTreeMap::from([("open", 0), ("claimed", 0)]);
     let mut items: Vec<(TimeKey, Found)> = Vec::new();
@@ -65,7 +65,7 @@ async fn list(app: App, principal: Principal, ListWorkItems { query }: ListWorkI
             .filter(|item| query.to.as_deref().is_none_or(|to| item.recipients().any(|own| **own == *to)))
             .filter(|item| query.instance.as_deref().is_none_or(|id| item.owner.instance().is_some_and(|own| own.as_str() == id)))
             .filter(is_of_flow)
-            .filter(|item| search.as_ref().is_none_or(|search| item.title().to_lowercase().contains(search)));
+            .filter(|item| search.as_ref().is_none_or(|search| search.finds(item.title())));
         for item in matching {
             let site = state.building_of_work_item(item);
             let is_listed =
@@ -215,7 +215,7 @@ fn covers(mesh: &State, item: &WorkItem) -> Option<WorkItemCovers> {
     let is_of_flow = item.owner.instance().is_some() && matches!(item.kind, WorkItemKind::Approval { .. });
     let covers = Some(Covers::of(&item.data)).filter(|covers| is_of_flow && *covers != Covers::default())?;
     let named = |id: &Arc<str>, name: Option<&Arc<str>>| name.filter(|name| !name.is_empty()).unwrap_or(id).to_string();
-    let person = |id: &Arc<str>| named(id, mesh.person(id.strip_prefix("user:").unwrap_or(id)).map(|person| &person.name));
+    let person = |id: &Arc<str>| mesh.distinct_name(id.strip_prefix("user:").unwrap_or(id)).unwrap_or_else(|| id.to_string());
     let door = |id: &Arc<str>| named(id, mesh.device_state(&DeviceId::new(id)).map(|door| &door.device.title));
     Some(WorkItemCovers {
         holders: covers.holders.iter().map(person).collect(),

@@ -194,6 +194,5 @@ fn source(state: &State, source: &Source) -> FieldSource {
 
 fn name_of(state: &State, by: &Actor) -> Option<String> {
     let (kind, id) = by.as_str().split_once(':').filter(|(kind, _)| matches!(*kind, "user" | "cloud" | "token"))?;
-    let person = state.person(id).filter(|person| kind == "user" && !person.name.is_empty());
-    Some(person.map_or(id, |person| &*person.name).to_owned())
+    Some(state.distinct_name(id).filter(|_| kind == "user").unwrap_or_else(|| id.to_owned()))
 }

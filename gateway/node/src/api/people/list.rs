@@ -2,8 +2,8 @@
 
 use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
-use spalla_api::people::list::{HeldRole, ListHeldRoles, ListPeople, PersonRow, suggested_id};
-use spalla_api::search_text::folded;
+use spalla_api::people::list::{HeldRole, ListHeldRoles, ListPeople, PersonRow};
+use spalla_api::names::Search;
 use spalla_api::{ApiError, Page};
 use spalla_engine::State;
 use spalla_engine::core::permission::{self, Place};
@@ -19,7 +19,7 @@ pub fn routes() -> Routes {
 }
 
 async fn list(app: App, principal: Principal, ListPeople { query }: ListPeople) -> Result<Page<PersonRow>, ApiError> {
-    let search = query.search.as_deref().map(folded);
+    let search = query.search.as_deref().map(Search::new);
     if query.awaits_login.is_some() {
         principal.require(&app, Verb::People, &Place::Everywhere)?;
     }
@@ -32,7 +32,7 @@ async fn list(app: App, principal: Principal, ListPeople { query }: ListPeople) 
             let email = person.contact.get("email").filter(|_| sees_logins);
             search
                 .as_ref()
-                .is_none_or(|search| [person.id.as_text(), &person.name].into_iter().chain(email).any(|text| folded(text).contains(search)))
+                .is_none_or(|search| search.finds_in([person.id.as_text(), &person.name].into_iter().chain(email)))
                 && query.role.as_deref().is_none_or(|role| permission::holds_anywhere(&state, person, role))
                 && query.active.is_none_or(|active| person.is_active() == active)
                 && query.awaits_login.is_none_or(|awaits| awaits_login(&state, &links, person) == awaits)
@@ -45,7 +45,7 @@ async fn list(app: App, principal: Principal, ListPeople { query }: ListPeople) 
             None => state.all_people().filter(matches).collect(),
         };
         if let Some(text) = &query.called {
-            found = called(&found, text);
+            found = crate::called::by_any_name(&found, text);
         }
         let found: Vec<(String, &Person)> = found.into_iter().map(|person| (person.id.to_string(), person)).collect();
         let total = found.len();
@@ -76,19 +76,6 @@ pub(crate) fn awaits_login(state: &State, links: &BTreeMap<&str, Timestamp>, per
         && !links.contains_key(&*person.id)
         && person.contact.get("email").unwrap_or(person.id.as_text()).contains('@')
         && !state.account_of(&person.id).is_some_and(has_had_login)
-}
-
-fn called<'p>(people: &[&'p Person], text: &str) -> Vec<&'p Person> {
-    let (id, name) = (suggested_id(text).to_lowercase(), text.trim().to_lowercase());
-    let plain = folded(&name);
-    let tests: [&dyn Fn(&Person) -> bool; 4] = [
-        &|person| person.id.to_lowercase() == id,
-        &|person| person.name.to_lowercase() == name,
-        &|person| person.name.to_lowercase().split_whitespace().any(|word| word == name),
-        &|person| folded(&person.name) == plain,
-    ];
-    let mut found = tests.iter().map(|test| people.iter().copied().filter(|person| test(person)).collect::<Vec<_>>());
-    found.find(|found| !found.is_empty()).unwrap_or_default()
 }
 
 async fn held_roles(app: App, ListHeldRoles { query }: ListHeldRoles) -> Result<Page<HeldRole>, ApiError> {

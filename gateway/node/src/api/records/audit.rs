@@ -109,8 +109,8 @@ fn person_id(app: &App, text: &str) -> Result<String, ApiError> {
     if let Some(person) = state.find_person_by_id(text) {
         return Ok(person.id.to_string());
     }
-    let meant = state.all_people().filter(|person| *person.name == *text);
-    only_id("person", text, meant.map(|person| person.id.to_string()).collect())
+    let meant = crate::called::by_full_name(&state.all_people().collect::<Vec<_>>(), text);
+    only_id("person", text, meant.into_iter().map(|person| person.id.to_string()).collect())
 }
 
 fn device_id(app: &App, text: &str) -> Result<String, ApiError> {

@@ -6,7 +6,7 @@ use crate::auth::Principal;
 use serde_json::Value;
 use spalla_api::records::audit::AuditRecord;
 use spalla_api::records::names::{AuditName, ListAuditNames, id_in};
-use spalla_api::search_text::folded;
+use spalla_api::names::Search;
 use spalla_api::{ApiError, Page};
 use spalla_engine::core::permission::{self, Place};
 use spalla_engine::state::visit::Visit;
@@ -19,9 +19,9 @@ pub fn routes() -> Routes {
 }
 
 async fn list(app: App, principal: Principal, ListAuditNames { query }: ListAuditNames) -> Result<Page<AuditName>, ApiError> {
-    let search = folded(&query.search.unwrap_or_default());
+    let search = Search::new(&query.search.unwrap_or_default());
     let of_search = app.clone();
-    let found = tokio::task::spawn_blocking(move || select(&of_search, &principal, None, |_, name| folded(name).contains(&search)));
+    let found = tokio::task::spawn_blocking(move || select(&of_search, &principal, None, |_, name| search.finds(name)));
     let found = found.await.map_err(|error| ApiError::internal(error.to_string()))?;
     let total = found.len();
     let (names, next) = pagination::cut(found, query.after.as_deref(), pagination::limit(query.limit))?;
@@ -70,7 +70,9 @@ fn select(
                 Some(ids) => ids.iter().filter_map(|id| mesh.person(id.as_str())).collect(),
                 None => mesh.all_people().collect(),
             };
-            declared.extend(people.into_iter().filter_map(|person| named(&person.id, &person.name)));
+            // A search compares the name alone.
+            let shown = |one: AuditName| AuditName { name: if ids.is_some() { mesh.person_name(&one.id) } else { one.name }, id: one.id };
+            declared.extend(people.into_iter().filter_map(|person| named(&person.id, &person.name)).map(shown));
         }
         let sites = principal.sites(&mesh, Verb::View);
         let devices = mesh

@@ -58,7 +58,7 @@ impl Rows {
 
     pub fn text(&self, field: &Field, value: &Value, site: Option<&SiteId>) -> String {
         let name = value.as_str().and_then(|id| match field.kind {
-            FieldType::Person => self.mesh.person(id).map(|person| person.name.to_string()),
+            FieldType::Person => self.mesh.distinct_name(id),
             FieldType::Device => self.device_title(id),
             FieldType::Entry => self.groups.iter().find_map(|state| Some(state.open_entry(&InstanceId::new(id))?.label.to_string())),
             _ => None,
@@ -69,7 +69,7 @@ impl Rows {
 
     pub fn name(&self, actor: &Actor) -> String {
         let name = match actor.as_str().split_once(':') {
-            Some(("user", id)) => self.mesh.person(id).map(|person| person.name.to_string()),
+            Some(("user", id)) => self.mesh.distinct_name(id),
             Some(("device", id)) => self.device_title(id).or_else(|| Some(id.to_owned())),
             _ => None,
         };

@@ -83,9 +83,9 @@ pub fn filter(
     let mut forms = search_forms(&seen.register, search);
     // An entry has the id of a person, and people search for the name.
     if !search.is_empty() {
-        let typed = spalla_api::search_text::folded(search);
+        let typed = spalla_api::names::Search::new(search);
         for field in seen.register.fields.iter().filter(|field| field.kind == spalla_shared::field::FieldType::Person) {
-            let named = mesh.all_people().filter(|person| spalla_api::search_text::folded(&person.name).contains(&typed));
+            let named = mesh.all_people().filter(|person| typed.finds(&person.name));
             forms.extend(named.take(spalla_api::TEXTS_MAX).map(|person| field.search_form(&Value::from(person.id.as_str()))));
         }
     }

@@ -1,7 +1,7 @@
 //! Compares the full names of people.
 
 use crate::state::person_names::is_same;
-use spalla_shared::names::includes;
+use spalla_shared::names::{includes, latin_words, name_key};
 use spalla_shared::resource::Person;
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ pub fn full_names_agree(one: &str, other: &str) -> bool {
 
 /// The same for names that only sound alike. Enough to end access, but not to give it.
 pub(super) fn full_names_resemble(one: &str, other: &str) -> bool {
-    let [one, other] = [one, other].map(|name| BTreeSet::from_iter(words(name)));
+    let [one, other] = [one, other].map(|name| BTreeSet::from_iter(latin_words(name)));
     one.is_subset(&other) || other.is_subset(&one)
 }
 
@@ -30,16 +30,9 @@ pub(super) fn are_namesakes(one: &Person, other: &Person) -> bool {
     !name.is_empty() && name == name_key(&other.name)
 }
 
-/// Equal for `Müller, Kai` and `Kai Mueller`.
-pub(super) fn name_key(name: &str) -> String {
-    let mut words = words(name);
-    words.sort();
-    words.join(" ")
-}
-
 /// As `Bob Braun` and `Braun, Robert`. What follows in brackets is a remark.
 pub(super) fn last_names_agree(one: &str, other: &str) -> bool {
-    let [one, other] = [one, other].map(|name| name.split([',', '(']).next().and_then(|name| words(name).pop()));
+    let [one, other] = [one, other].map(|name| name.split([',', '(']).next().and_then(|name| latin_words(name).pop()));
     one.is_some() && one == other
 }
 
@@ -47,16 +40,10 @@ pub(super) fn last_names_agree(one: &str, other: &str) -> bool {
 pub(super) fn word_pairs(name: &str) -> Vec<String> {
     /// The pairs grow with its square.
     const WORDS_MAX: usize = 6;
-    let mut words: Vec<String> = words(name).into_iter().take(WORDS_MAX).collect();
+    let mut words: Vec<String> = latin_words(name).into_iter().take(WORDS_MAX).collect();
     words.sort();
     if words.len() == 1 {
         return words;
     }
     words.iter().enumerate().flat_map(|(at, one)| words.iter().skip(at + 1).map(move |other| format!("{one} {other}"))).collect()
-}
-
-/// Systems write `Müller` as `Mueller` or `Muller`.
-fn words(name: &str) -> Vec<String> {
-    let plain = any_ascii::any_ascii(name).to_ascii_lowercase().replace("ae", "a").replace("oe", "o").replace("ue", "u");
-    plain.split(|letter: char| !letter.is_ascii_alphanumeric()).filter(|word| !word.is_empty()).map(str::to_owned).collect()
 }

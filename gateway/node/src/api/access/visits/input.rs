@@ -3,14 +3,13 @@
 use spalla_api::ApiError;
 use spalla_api::access::visits::booking::{NewVisitor, RefusedField, VisitInterval, VisitRepeat};
 use spalla_api::access::visits::buildings::VisitRoom;
-use spalla_api::people::list::suggested_id;
 use spalla_engine::State;
 use spalla_engine::state::visit::Visitor;
 use spalla_engine::visits::entry::SERIES_LEN_MAX;
 use spalla_engine::visits::hours::DAYS_MAX;
 use spalla_shared::field::{Field, FieldType, Locale};
 use spalla_shared::id::PersonId;
-use spalla_shared::names::{identity, includes, name_key};
+use spalla_shared::names::name_key;
 use spalla_shared::resource::Person;
 use spalla_shared::time::Timestamp;
 use spalla_shared::time_zone::{TimeZoneRules, WallTime};
@@ -103,19 +102,11 @@ pub fn visitor(new: &NewVisitor) -> Result<Visitor, ApiError> {
 /// The active person with this id, address or name, or `Name (id)`. A first or a last name is enough if only one person has it.
 pub fn host(mesh: &State, text: &str, is_host: impl Fn(&Person) -> bool) -> Result<PersonId, ApiError> {
     let text = line("host", Some(text))?.unwrap_or_default();
-    let id = suggested_id(&text);
-    let (key, people) = (name_key(&text), || mesh.active_people().filter(|person| is_host(person)));
-    let own = identity(&text);
-    let tests: [&dyn Fn(&Person) -> bool; 3] = [
-        &|person| [Some(person.id.as_text()), person.contact.get("email")].into_iter().flatten().any(|own| own.eq_ignore_ascii_case(id)),
-        &|person| !key.is_empty() && ((name_key(&person.name) == key && includes(&person.name, &text)) || identity(&person.name) == own),
-        &|person| !key.is_empty() && name_key(&person.name).split(' ').any(|word| word == key) && includes(&person.name, &text),
-    ];
-    let found = tests.iter().map(|test| people().filter(|person| test(person)).take(2).collect::<Vec<_>>()).find(|found| !found.is_empty());
-    match found.as_deref() {
-        Some([only]) => Ok(only.id.clone()),
-        Some(_) => Err(refusal("host", "host-ambiguous", format!("several people are called `{text}`; use the full name or the address"))),
-        None => Err(refusal("host", "host", format!("no active person is called `{text}`"))),
+    let people: Vec<&Person> = mesh.active_people().filter(|person| is_host(person)).collect();
+    match crate::called::by_any_name(&people, &text)[..] {
+        [only] => Ok(only.id.clone()),
+        [] => Err(refusal("host", "host", format!("no active person is called `{text}`"))),
+        _ => Err(refusal("host", "host-ambiguous", format!("several people are called `{text}`; use the full name or the address"))),
     }
 }
 

@@ -8,26 +8,22 @@ use spalla_api::access::visits::kiosk::{KioskHost, KioskRegistration};
 use spalla_engine::State;
 use spalla_engine::core::permission;
 use spalla_shared::id::{PersonId, RoleName, SiteId};
-use spalla_shared::names::name_key;
+use spalla_shared::names::{Search, name_key, without_titles};
 use spalla_shared::resource::Person;
 use spalla_shared::verb::Verb;
 
 /// Letters before anything is suggested, so that the tablet is no list of the staff.
 const LETTERS_MIN: usize = 3;
 const SUGGESTIONS_MAX: usize = 5;
-/// What visitors put before a name.
-const SALUTATIONS: [&str; 7] = ["mr", "mrs", "ms", "miss", "dr", "herr", "frau"];
 
 /// The people in whose name each typed word begins a word. Empty if there are too many.
 pub(super) fn suggest(mesh: &State, typed: &str) -> Vec<KioskHost> {
-    let key = name_key(&without_salutation(typed));
-    if key.split(' ').all(|word| word.len() < LETTERS_MIN) {
+    let typed = without_titles(typed);
+    if name_key(&typed).split(' ').all(|word| word.len() < LETTERS_MIN) {
         return Vec::new();
     }
-    let matches = |person: &&Person| {
-        let name = name_key(&person.name);
-        key.split(' ').all(|start| name.split(' ').any(|word| word.starts_with(start))) && is_host(mesh, person)
-    };
+    let search = Search::new(&typed);
+    let matches = |person: &&Person| search.begins(&person.name) && is_host(mesh, person);
     let found: Vec<&Person> = mesh.all_people().filter(matches).take(SUGGESTIONS_MAX + 1).collect();
     let row = |person: &&Person| KioskHost {
         name: person.name.to_string(),
@@ -44,7 +40,7 @@ pub(super) fn chosen(mesh: &State, reception: &Reception, site: &SiteId, request
     let is_suggested = |person: &&Person| *person.name == *request.host && request.host_key.as_deref() == Some(&*key_of(person));
     match mesh.all_people().filter(is_suggested).find(|person| is_host(mesh, person)) {
         Some(person) => Ok(person.id.clone()),
-        None => input::host(mesh, &without_salutation(&request.host), |person| is_host(mesh, person)),
+        None => input::host(mesh, &without_titles(&request.host), |person| is_host(mesh, person)),
     }
 }
 
@@ -66,11 +62,6 @@ fn is_host(mesh: &State, person: &Person) -> bool {
 
 fn key_of(person: &Person) -> String {
     hex::encode(&Sha256::digest(person.id.as_bytes())[..2])
-}
-
-fn without_salutation(text: &str) -> String {
-    let is_salutation = |word: &&str| SALUTATIONS.contains(&&*word.trim_end_matches('.').to_lowercase());
-    text.split_whitespace().skip_while(is_salutation).collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]

@@ -10,13 +10,13 @@ use crate::api::pagination::{self, TimeKey};
 use crate::visits::parse_code;
 use spalla_api::ApiError;
 use spalla_api::access::visits::list::VisitQuery;
-use spalla_api::search_text::folded;
+use spalla_api::search_text::compact;
 use spalla_engine::core::local_time;
 use spalla_engine::state::ended_visits::{Batch, EndedVisits, Stub, Summary};
 use spalla_engine::state::journey::VisitKind;
 use spalla_engine::state::visit::{Visit, VisitState};
 use spalla_shared::id::{InstanceId, PersonId, SiteId};
-use spalla_shared::names::name_key;
+use spalla_shared::names::Search;
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -59,10 +59,9 @@ fn select_now(app: &App, rights: &Rights, query: &VisitQuery, limit: Option<usiz
     if let Some(stubs) = stubs_by_key(&ended, rights, &filter, newest.as_ref(), group.as_ref()) {
         tally.add(stubs.iter().filter_map(|stub| entry(&stub.id, &stub.visit)));
     } else {
-        let as_plate = compact(filter.search.as_deref().unwrap_or_default());
         for batch in ended.batches().filter(|batch| !filter.misses_all(&batch.summary)) {
-            let stubs = match filter.search.as_deref() {
-                Some(search) => batch.with_text(|text| filter.may_be_found(text, search, &as_plate)),
+            let stubs = match &filter.search {
+                Some(search) => batch.with_text(|text| filter.may_be_found(text, search)),
                 None if filter.has_days_of_all(&batch.summary) => {
                     if tally.count(&batch.summary, |site| rights.is_staff_at(site) && filter.has_site(site)) {
                         counted.push(batch);
@@ -182,14 +181,14 @@ fn irregularity(visit: &Visit, now: Timestamp) -> Option<&'static str> {
 
 /// Of each visitor with this in their name, the visit that was entered last.
 fn newest_of_visitors(app: &App, rights: &Rights, name: &str) -> BTreeSet<InstanceId> {
-    let key = name_key(name);
-    let has_words = |own: &str| !key.is_empty() && key.split(' ').all(|word| own.contains(word));
+    let search = Search::new(name);
+    let is_meant = |own: &str| !name.trim().is_empty() && search.finds(own);
     let entry = |id: &InstanceId, visit: &Visit| {
         let journey = visit.journey.as_ref().filter(|journey| journey.kind != VisitKind::Delivery && rights.sees(visit))?;
-        has_words(&journey.name_key).then(|| (visit.created_at, journey.visitor_id.clone(), id.clone()))
+        is_meant(&visit.visitor.name).then(|| (visit.created_at, journey.visitor_id.clone(), id.clone()))
     };
     let (mut found, ended) = app.visits().select_recent(entry);
-    let stubs = ended.batches().flat_map(|batch| batch.with_name(|name| has_words(&name_key(name))));
+    let stubs = ended.batches().flat_map(|batch| batch.with_name(is_meant));
     found.extend(stubs.filter_map(|stub| entry(&stub.id, &stub.visit)));
     found.sort_unstable();
     found.into_iter().map(|(_, visitor, id)| (visitor, id)).collect::<BTreeMap<_, _>>().into_values().collect()
@@ -198,8 +197,9 @@ fn newest_of_visitors(app: &App, rights: &Rights, name: &str) -> BTreeSet<Instan
 /// The conditions of a query, with all that they need from the mesh group.
 struct Filter<'a> {
     query: &'a VisitQuery,
-    /// In lower case.
-    search: Option<String>,
+    search: Option<Search>,
+    /// `search` as a number plate, which people write with and without spaces.
+    plate: String,
     /// `search` as the code of an invitation.
     code: Option<String>,
     /// `query.code`, as it is stored. Empty if it is no code.
@@ -212,8 +212,9 @@ struct Filter<'a> {
 
 impl<'a> Filter<'a> {
     fn new(mesh: &spalla_engine::State, query: &'a VisitQuery, now: Timestamp) -> Result<Self, ApiError> {
-        let search = query.search.as_deref().map(|search| folded(search.trim())).filter(|search| !search.is_empty());
-        let named = search.iter().flat_map(|search| mesh.all_people().filter(move |person| folded(&person.name).contains(search)));
+        let typed = query.search.as_deref().map(str::trim).filter(|typed| !typed.is_empty());
+        let search = typed.map(Search::new);
+        let named = search.iter().flat_map(|search| mesh.all_people().filter(move |person| search.finds(&person.name)));
         let hosts = named.map(|person| person.id.clone()).collect();
         let mut days = BTreeMap::new();
         if let Some(day) = &query.day {
@@ -228,7 +229,7 @@ impl<'a> Filter<'a> {
             }
         }
         let wanted_code = query.code.as_deref().map(|text| parse_code(text).unwrap_or_default());
-        Ok(Self { query, code: search.as_deref().and_then(parse_code), wanted_code, search, hosts, days })
+        Ok(Self { query, code: typed.and_then(parse_code), plate: compact(typed.unwrap_or_default()), wanted_code, search, hosts, days })
     }
 
     /// Whether the days rule out each of these visits.
@@ -246,10 +247,8 @@ impl<'a> Filter<'a> {
     }
 
     /// Whether a visit with this text can be what `search` is looking for.
-    fn may_be_found(&self, text: &str, search: &str, as_plate: &str) -> bool {
-        let own = folded(text);
-        let is_plate = || own.contains(as_plate) || (own.contains([' ', '-']) && compact(&own).contains(as_plate));
-        own.contains(search) || self.hosts.contains(text) || self.code.as_deref() == Some(text) || is_plate()
+    fn may_be_found(&self, text: &str, search: &Search) -> bool {
+        search.finds(text) || self.hosts.contains(text) || self.code.as_deref() == Some(text) || compact(text).contains(&self.plate)
     }
 
     /// `reads_values`: otherwise, a search would reveal a personal value.
@@ -266,27 +265,22 @@ impl<'a> Filter<'a> {
             && query.visitor.as_deref().is_none_or(|visitor| visitor_id == Some(visitor))
             && self.wanted_code.as_deref().is_none_or(|code| visit.journey.as_ref().is_some_and(|own| own.code.as_deref() == Some(code)))
             && is_on_days
-            && self.search.as_deref().is_none_or(|search| self.is_found(visit, search) || reads_values && has_value(visit, search))
+            && self.search.as_ref().is_none_or(|search| self.is_found(visit, search) || reads_values && has_value(visit, search))
     }
 
-    fn is_found(&self, visit: &Visit, search: &str) -> bool {
+    fn is_found(&self, visit: &Visit, search: &Search) -> bool {
         let texts =
             [Some(&visit.visitor.name), visit.visitor.company.as_ref(), visit.host.as_ref().map(PersonId::as_text), visit.room.as_ref()];
-        texts.into_iter().flatten().any(|text| folded(text).contains(search))
+        texts.into_iter().flatten().any(|text| search.finds(text))
             || visit.host.as_ref().is_some_and(|host| self.hosts.contains(host))
-            || visit.visitor.plate.as_ref().is_some_and(|plate| compact(plate).contains(&compact(search)))
+            || visit.visitor.plate.as_ref().is_some_and(|plate| compact(plate).contains(&self.plate))
             || self.code.is_some() && visit.journey.as_ref().is_some_and(|journey| journey.code.as_deref() == self.code.as_deref())
     }
 }
 
-fn has_value(visit: &Visit, search: &str) -> bool {
+fn has_value(visit: &Visit, search: &Search) -> bool {
     let values = visit.journey.as_ref().and_then(|journey| journey.values.as_object());
-    values.is_some_and(|values| values.values().any(|value| folded(&value.to_text()).contains(search)))
-}
-
-/// People write number plates with and without spaces.
-fn compact(text: &str) -> String {
-    folded(text).replace([' ', '-'], "")
+    values.is_some_and(|values| values.values().any(|value| search.finds(&value.to_text())))
 }
 
 fn parse_states(text: &str) -> Result<BTreeSet<&str>, ApiError> {

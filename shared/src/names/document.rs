@@ -1,5 +1,7 @@
 //! Compares the name in a document with the name in an invitation. Nothing is fuzzy: a name that is only similar needs a person.
 
+use super::{PARTICLES, TITLES, forms};
+use crate::unicode::Case;
 use any_ascii::{any_ascii, any_ascii_char};
 use icu_normalizer::ComposingNormalizerBorrowed;
 use mrz::CyrillicLanguage::{Belarusian, Bulgarian, Macedonian, Russian, Serbian, Ukrainian};
@@ -9,31 +11,47 @@ use std::fmt;
 
 /// Words of the surname, and of the given names. The comparison can try each subset of them.
 const WORDS_MAX: usize = 6;
-/// An invitation can have these, and a document not.
-const TITLES: [&str; 14] = ["DIPL", "DR", "FRAU", "HERR", "II", "III", "ING", "JR", "MR", "MRS", "MS", "PHD", "PROF", "SR"];
-/// Such a word alone does not stand for a longer name.
-const PARTICLES: [&str; 14] = ["AL", "BIN", "DA", "DE", "DEL", "DEN", "DER", "DI", "DOS", "EL", "LA", "LE", "VAN", "VON"];
+/// "First name unknown" and "last name unknown": what issuers write for somebody with one name.
+const PLACEHOLDERS: [&str; 2] = ["FNU", "LNU"];
 
 /// Words of the letters A to Z. Displayed as `Anna Mueller`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Name {
+pub struct DocumentName {
     surname: Vec<String>,
     given: Vec<String>,
+    /// The name did not fit into the document, so any word can be cut short.
+    is_truncated: bool,
 }
 
-impl Name {
-    /// `None`: the surname has no letters.
-    pub(super) fn new(surname: &str, given: &str) -> Option<Self> {
-        let [surname, given] = [surname, given].map(|text| words(text).into_iter().take(WORDS_MAX).collect::<Vec<_>>());
-        (!surname.is_empty()).then_some(Self { surname, given })
+impl DocumentName {
+    /// `None`: it has no letters. Somebody with one name can have it in either part.
+    pub fn new(surname: &str, given: &str) -> Option<Self> {
+        let read = |text| words(text).into_iter().filter(|word| !PLACEHOLDERS.contains(&word.as_str())).take(WORDS_MAX).collect::<Vec<_>>();
+        let [surname, given] = [surname, given].map(read);
+        let (surname, given) = if surname.is_empty() { (given, surname) } else { (surname, given) };
+        (!surname.is_empty()).then_some(Self { surname, given, is_truncated: false })
+    }
+
+    #[must_use]
+    pub fn truncated(self, is_truncated: bool) -> Self {
+        Self { is_truncated, ..self }
     }
 
     /// Whether `invited` consists of words of this name, in any order, with a surname and a given name among them.
     pub fn matches(&self, invited: &str) -> bool {
-        spellings(invited).iter().any(|words| {
+        let fits = |words: &[String]| {
             let plain: String = words.iter().map(String::as_str).filter(|word| !is_addition(word)).collect();
             [words.concat(), plain].iter().any(|letters| self.spells(letters, 0, &mut BTreeSet::new()))
-        })
+        };
+        forms(invited).flat_map(spellings).any(|words| fits(&words) || (self.is_truncated && fits(&self.cut(&words))))
+    }
+
+    /// Cuts each word to the longest word of this name that begins it, and that stands for no other.
+    fn cut(&self, words: &[String]) -> Vec<String> {
+        let mut free: Vec<&String> = self.surname.iter().chain(&self.given).filter(|own| !words.contains(own)).collect();
+        free.sort_by_key(|own| own.len());
+        let cut = |word: &String| free.iter().rposition(|own| word.starts_with(own.as_str())).map_or(word, |at| free.remove(at)).clone();
+        words.iter().map(cut).collect()
     }
 
     /// Whether words that are not in the bit set `used` spell `letters`. Blanks do not count: documents join and split names freely.
@@ -48,7 +66,7 @@ impl Name {
     }
 }
 
-impl fmt::Display for Name {
+impl fmt::Display for DocumentName {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
         let words = self.given.iter().chain(&self.surname).map(|word| format!("{}{}", &word[..1], word[1..].to_ascii_lowercase()));
         formatter.write_str(&words.collect::<Vec<_>>().join(" "))
@@ -68,7 +86,7 @@ fn is_addition(word: &str) -> bool {
 
 /// The ways in which issuers write a name.
 fn spellings(name: &str) -> BTreeSet<Vec<String>> {
-    let name = ComposingNormalizerBorrowed::new_nfc().normalize(name).to_uppercase();
+    let name = ComposingNormalizerBorrowed::new_nfc().normalize(name).upper_case();
     let by_word = |write: &dyn Fn(&str) -> String| name.split([' ', '-']).map(write).collect::<Vec<_>>().join(" ");
     let mut all = vec![name.clone()];
     if !name.is_ascii() {

@@ -1,15 +1,31 @@
-//! The names of people. They are stored and shown as entered, and compared in one of three ways:
+//! The names of people. They are stored and shown as entered, and have three uses:
 //!
-//! | question | function | `Müller, Kai` and `Kai Mueller` | `李丽` and `李力` |
-//! |---|---|---|---|
-//! | Is this the same person? | [`identity`] | no | no |
-//! | Something else has identified them; does the name fit? | [`includes`] | yes | no |
-//! | Whom can it mean, in a search or on the watch list? | [`name_key`] | yes | yes |
+//! | use | question | answer | `Müller, Kai` and `Kai Mueller` | `李丽` and `李力` |
+//! |---|---|---|---|---|
+//! | identity | Is this the same person? | [`identity`] | no | no |
+//! | | Something else has identified them; does the name fit? | [`includes`], [`DocumentName`] | yes | no |
+//! | finding | Is this whom somebody is looking for? | [`Search`] | yes | no |
+//! | | Can it be somebody whom security wants to know about? | [`Screened`], [`name_key`] | yes | yes |
+//! | print | What can stand for it, if the printer lacks its letters? | [`forms`] | | |
 //!
-//! `apply` uses all three, so a change needs a semantics version.
+//! `apply` uses [`identity`], [`includes`] and [`name_key`], so a change to them needs a semantics version. It uses none of the submodules.
+
+mod document;
+mod screening;
+mod search;
+
+pub use document::DocumentName;
+pub use screening::Screened;
+pub use search::Search;
 
 use crate::unicode::{Case, Letter};
 use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
+use std::collections::BTreeMap;
+
+/// An invitation can have these, and a document not.
+const TITLES: [&str; 15] = ["DIPL", "DR", "FRAU", "HERR", "II", "III", "ING", "JR", "MISS", "MR", "MRS", "MS", "PHD", "PROF", "SR"];
+/// Such a word alone does not stand for a longer name.
+const PARTICLES: [&str; 14] = ["AL", "BIN", "DA", "DE", "DEL", "DEN", "DER", "DI", "DOS", "EL", "LA", "LE", "VAN", "VON"];
 
 /// Equal for two names that have the same characters in the same order. Case, punctuation and the Unicode encoding do not count, and
 /// `Last, First` is `First Last`. Nothing is transliterated, and no accent is dropped.
@@ -40,10 +56,57 @@ pub fn share_a_word(one: &str, other: &str) -> bool {
 /// The words of a name in lower-case ASCII, sorted: `Müller, Anna-Lena` and `anna lena mueller` have the same key. So have many different
 /// names.
 pub fn name_key(name: &str) -> String {
-    let ascii = any_ascii::any_ascii(name).to_ascii_lowercase().replace('\'', "").replace("ae", "a").replace("oe", "o").replace("ue", "u");
-    let mut words: Vec<&str> = ascii.split(|letter: char| !letter.is_ascii_alphanumeric()).filter(|word| !word.is_empty()).collect();
+    let mut words = latin_words(name);
     words.sort_unstable();
     words.join(" ")
+}
+
+/// The words of [`name_key`], in their order.
+pub fn latin_words(name: &str) -> Vec<String> {
+    let ascii = any_ascii::any_ascii(name).to_ascii_lowercase().replace('\'', "").replace("ae", "a").replace("oe", "o").replace("ue", "u");
+    ascii.split(|letter: char| !letter.is_ascii_alphanumeric()).filter(|word| !word.is_empty()).map(str::to_owned).collect()
+}
+
+/// The name as entered. If it is given in two scripts, as `山田 太郎 (Yamada Taro)`, then also each of them alone.
+pub fn forms(name: &str) -> impl Iterator<Item = &str> {
+    let parts = name.trim_end().strip_suffix([')', '）']).and_then(|name| name.split_once(['(', '（']));
+    let has_letters = |part: &str| part.contains(Letter::is_letter);
+    let parts = parts.filter(|(one, other)| has_letters(one) && has_letters(other) && is_latin(one) != is_latin(other));
+    std::iter::once(name).chain(parts.into_iter().flat_map(|(one, other)| [one.trim(), other.trim()]))
+}
+
+/// Whether its Latin spelling follows from its letters. It does for Latin, Greek and Cyrillic. Other scripts leave out vowels or have
+/// several readings, so a comparison with a name in Latin letters can miss.
+pub fn is_comparable(name: &str) -> bool {
+    let is_known = |letter: char| letter < '\u{530}' || ('\u{1e00}'..='\u{1fff}').contains(&letter) || !letter.is_letter();
+    forms(name).any(|form| fold(form).chars().all(is_known))
+}
+
+/// How a row shows somebody whose name is not unique. A field that asks for a person accepts this form.
+pub fn with_id(name: &str, id: &str) -> String {
+    format!("{name} ({id})")
+}
+
+/// Adds the id to each name that occurs more than once in a list.
+pub fn tell_apart<'r>(rows: impl IntoIterator<Item = (&'r mut String, &'r str)>) {
+    let mut by_name: BTreeMap<String, Vec<(&mut String, &str)>> = BTreeMap::new();
+    for (name, id) in rows.into_iter().filter(|(name, _)| !name.is_empty()) {
+        by_name.entry(identity(name)).or_default().push((name, id));
+    }
+    for (name, id) in by_name.into_values().filter(|rows| rows.len() > 1).flatten() {
+        *name = with_id(name, id);
+    }
+}
+
+/// `Berg` for `Dr. Berg`.
+pub fn without_titles(name: &str) -> String {
+    let is_title = |word: &&str| TITLES.iter().any(|title| title.eq_ignore_ascii_case(word.trim_end_matches('.')));
+    let rest: Vec<&str> = name.split_whitespace().skip_while(is_title).collect();
+    if rest.is_empty() { name.to_owned() } else { rest.join(" ") }
+}
+
+fn is_latin(text: &str) -> bool {
+    text.chars().all(|letter| letter < '\u{370}' || ('\u{1e00}'..='\u{1eff}').contains(&letter) || !letter.is_letter())
 }
 
 fn words(name: &str) -> Vec<String> {
@@ -102,58 +165,4 @@ fn lacks_only_accents(plain: &str, full: &str) -> bool {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use std::collections::BTreeMap;
-
-    /// The rows of the table that begin with `kind`.
-    fn rows(kind: &str) -> Vec<Vec<&'static str>> {
-        let rows = include_str!("names.txt").lines().filter_map(|line| line.strip_prefix(kind)?.strip_prefix(": "));
-        let rows: Vec<Vec<&str>> = rows.map(|row| row.split(" | ").collect()).collect();
-        assert!(rows.len() > 10 && rows.iter().all(|row| row.len() > 1));
-        rows
-    }
-
-    #[test]
-    fn the_forms_of_one_name_have_one_identity() {
-        for row in rows("same") {
-            let decomposed = DecomposingNormalizerBorrowed::new_nfd().normalize(row[0]).into_owned();
-            let with_direction = format!("\u{2068} {}\u{a0}\u{2069}", row[0]);
-            for form in row.iter().copied().chain([&*decomposed, &*with_direction, &*identity(row[0])]) {
-                assert_eq!(identity(form), identity(row[0]), "{form}");
-                assert!(includes(form, row[0]) && includes(row[0], form), "{form}");
-            }
-        }
-    }
-
-    #[test]
-    fn all_other_names_of_the_table_have_an_identity_of_their_own() {
-        let first_forms = rows("same").into_iter().map(|row| row[0]);
-        let mut known = BTreeMap::new();
-        for name in first_forms.chain(rows("fits").concat()).chain(rows("other").concat()) {
-            assert_eq!(known.insert(identity(name), name), None, "{name}");
-        }
-    }
-
-    #[test]
-    fn a_transcription_fits_and_is_found() {
-        for row in rows("fits") {
-            for form in &row[1..] {
-                assert!(includes(form, row[0]) && includes(row[0], form), "{form}");
-                assert_eq!(name_key(form), name_key(row[0]));
-            }
-        }
-        assert!(includes("Berg, Dr. Kai Uwe", "Kai Berg") && !includes("Kai Berg", "Kai Uwe Berg"));
-    }
-
-    #[test]
-    fn names_that_only_sound_alike_do_not_fit() {
-        for row in rows("other") {
-            for name in &row[1..] {
-                assert!(!includes(name, row[0]) && !includes(row[0], name), "{name}");
-            }
-        }
-        assert!(share_a_word("Kai Müller", "Kim Mueller") && !share_a_word("李丽", "李力"));
-        assert_eq!([name_key("李丽"), name_key("Michael Novak")], [name_key("李力"), name_key("Michal Novak")], "a search finds both");
-    }
-}
+mod tests;

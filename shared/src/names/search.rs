@@ -1,0 +1,132 @@
+//! What somebody types to find a name. The pages filter by the same rules (`names.js`), except that they cannot transliterate.
+
+use super::{fold, is_separator, is_written_without_blanks};
+use crate::search_text::folded;
+use icu_normalizer::DecomposingNormalizerBorrowed;
+
+/// Letters from which a word is also found in the middle of another: `Donald` in `MacDonald`.
+const INNER_LEN_MIN: usize = 4;
+
+/// Finds every text that contains what was typed. It also finds a name whatever its order, blanks, marks and script.
+#[derive(Clone, Debug, Default)]
+pub struct Search {
+    typed: String,
+    /// The readings of each word, without blanks.
+    words: Vec<Readings>,
+    /// Several words as one: `van der Meulen` finds `Vandermeulen`.
+    joined: Option<Readings>,
+}
+
+impl Search {
+    pub fn new(typed: &str) -> Self {
+        let words = typed.split(|letter: char| letter.is_whitespace() || matches!(letter, ',' | '，' | '،'));
+        let words: Vec<Readings> = words.filter_map(Readings::without_blanks).collect();
+        let joined = if words.len() > 1 { Readings::without_blanks(typed) } else { None };
+        Self { typed: folded(typed.trim()), words, joined }
+    }
+
+    /// An empty search finds everything.
+    pub fn finds(&self, text: &str) -> bool {
+        self.typed.is_empty() || folded(text).contains(&self.typed) || self.has_words(text, true)
+    }
+
+    /// As [`Self::finds`], with each word in any of the texts.
+    pub fn finds_in<T: AsRef<str>>(&self, texts: impl IntoIterator<Item = T>) -> bool {
+        self.typed.is_empty() || self.finds(&texts.into_iter().fold(String::new(), |all, text| all + text.as_ref() + "\n"))
+    }
+
+    /// Whether each word begins a word of the name. For people who must not browse the list.
+    pub fn begins(&self, name: &str) -> bool {
+        self.has_words(name, false)
+    }
+
+    fn has_words(&self, text: &str, may_be_inside: bool) -> bool {
+        let text = Readings::of(text);
+        let is_in = |reading: &String, word: &String| {
+            let is_long = || word.chars().count() >= INNER_LEN_MIN && !word.contains(|letter: char| letter.is_ascii_digit());
+            begins_a_word(reading, word) || (may_be_inside && reading.contains(word.as_str()) && is_long())
+        };
+        // Two transliterations are never compared: whoever types 李丽 does not mean 李力.
+        let is_found = |word: &Readings| {
+            word.own.iter().any(|word| text.own.iter().chain(&text.transliterated).any(|reading| is_in(reading, word)))
+                || word.transliterated.iter().any(|word| !word.is_empty() && text.own.iter().any(|reading| is_in(reading, word)))
+        };
+        (!self.words.is_empty() && self.words.iter().all(is_found)) || self.joined.as_ref().is_some_and(is_found)
+    }
+}
+
+/// A text in lower case and without marks. Blanks stand between its words, and between Chinese, Japanese and Korean characters.
+#[derive(Clone, Debug)]
+struct Readings {
+    /// In its own script. `ü` is `u` in the first, and `ue` in a second.
+    own: Vec<String>,
+    transliterated: Option<String>,
+}
+
+impl Readings {
+    /// `None`: nothing else remains.
+    fn without_blanks(text: &str) -> Option<Self> {
+        let mut all = Self::of(text);
+        all.own.iter_mut().chain(&mut all.transliterated).for_each(|reading| reading.retain(|letter| letter != ' '));
+        all.own.iter().all(|reading| !reading.is_empty()).then_some(all)
+    }
+
+    fn of(text: &str) -> Self {
+        let text = fold(text);
+        if text.is_ascii() {
+            return Self { own: vec![text.replace(is_separator, " ")], transliterated: None };
+        }
+        let spelled_out = [('ä', "ae"), ('ö', "oe"), ('ø', "oe"), ('ü', "ue"), ('å', "aa")];
+        let spelled_out = spelled_out.into_iter().fold(text.clone(), |text, (letter, letters)| text.replace(letter, letters));
+        let mut own = vec![without_marks(&text), without_marks(&spelled_out)];
+        own.dedup();
+        let transliterated = (!own[0].is_ascii()).then(|| {
+            let mut latin = any_ascii::any_ascii(&own[0]).to_ascii_lowercase();
+            latin.retain(|letter| letter == ' ' || letter.is_ascii_alphanumeric());
+            latin
+        });
+        Self { own, transliterated }
+    }
+}
+
+/// Also makes letters equal that people type for each other.
+fn without_marks(text: &str) -> String {
+    let nfd = DecomposingNormalizerBorrowed::new_nfd();
+    let mut plain = String::with_capacity(text.len());
+    for letter in text.chars() {
+        if is_separator(letter) {
+            plain.push(' ');
+        } else if is_written_without_blanks(letter) {
+            plain.extend([' ', hiragana(letter)]);
+        } else {
+            for part in nfd.normalize_iter(std::iter::once(letter)) {
+                match part {
+                    '\u{300}'..='\u{36f}' | '\u{591}'..='\u{5c7}' | '\u{64b}'..='\u{65f}' | '\u{670}' => {}
+                    'ى' | 'ی' => plain.push('ي'),
+                    'ک' => plain.push('ك'),
+                    'ة' => plain.push('ه'),
+                    'ø' | 'ł' | 'đ' | 'ð' | 'þ' | 'æ' | 'œ' => plain.push_str(any_ascii::any_ascii_char(part)),
+                    _ => plain.push(part),
+                }
+            }
+        }
+    }
+    plain
+}
+
+fn hiragana(letter: char) -> char {
+    const KATAKANA_OFFSET: u32 = 0x60;
+    match letter {
+        'ァ'..='ヶ' => char::from_u32(u32::from(letter) - KATAKANA_OFFSET).unwrap_or(letter),
+        _ => letter,
+    }
+}
+
+/// `word` can go on across blanks: `vandermeu` begins a word of `van der meulen`.
+fn begins_a_word(reading: &str, word: &str) -> bool {
+    let mut starts = std::iter::once(0).chain(reading.match_indices(' ').map(|(at, _)| at + 1));
+    starts.any(|at| {
+        let mut letters = reading[at..].chars().filter(|letter| *letter != ' ');
+        word.chars().all(|letter| letters.next() == Some(letter))
+    })
+}
