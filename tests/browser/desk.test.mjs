@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { Company } from "./company/company.mjs";
-import { addPrinter, addTwilio, labelPrinter, passport, printBadge, scan, scanPassport, twilioService } from "./company/desk.mjs";
+import { addPrinter, addTwilio, atFrenchComputer, labelPrinter, passport, printBadge, scan, scanPassport, twilioService } from "./company/desk.mjs";
 
 const LICENCE = readFileSync(new URL("../fuzz/seeds/scan/licence", import.meta.url), "utf8").replace("\x1e", "");
 const ANNA = { surname: "MUELLER", given: "ANNA" };
@@ -33,7 +33,7 @@ test("reception scans documents wherever the focus is, and the visitor gets a ba
 
   await page.open("/visits");
   await page.getByRole("button", { name: "ID checked: Mandy Adams" }).focus();
-  await scan(page, passport({ ...ANNA, expires: "200131" }));
+  await scan(page, passport({ ...ANNA, expires: "200131" }), atFrenchComputer);
   await page.getByText("This document has expired").waitFor();
   await page.save("expired");
 

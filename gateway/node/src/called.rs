@@ -22,7 +22,8 @@ pub fn by_full_name<'p>(people: &[&'p Person], text: &str) -> Vec<&'p Person> {
 /// As [`by_full_name`], or else by a first or a last name.
 pub fn by_any_name<'p>(people: &[&'p Person], text: &str) -> Vec<&'p Person> {
     let (found, key) = (by_full_name(people, text), name_key(text));
-    let has_word = |person: &Person| !key.is_empty() && name_key(&person.name).split(' ').any(|word| word == key) && includes(&person.name, text);
+    let has_word =
+        |person: &Person| !key.is_empty() && name_key(&person.name).split(' ').any(|word| word == key) && includes(&person.name, text);
     if found.is_empty() { first_found(people, &[&has_word]) } else { found }
 }
 
@@ -49,7 +50,10 @@ mod tests {
             assert_eq!(called(&mesh.person_name(&person.id)), person.id.as_str());
         }
         assert_eq!(["Maria Garcia", "Mueller, Kai", "kai", "E5", "Mül", ""].map(called), ["e1 e2", "e5", "e5", "e5", "", ""]);
-        assert_eq!([mesh.person_name("e1"), mesh.name_for_guests("e1"), mesh.person_name("e3")], ["Maria Garcia (e1)", "Maria Garcia", "李丽"]);
+        assert_eq!(
+            [mesh.person_name("e1"), mesh.name_for_guests("e1"), mesh.person_name("e3")],
+            ["Maria Garcia (e1)", "Maria Garcia", "李丽"]
+        );
         mesh.people.remove("e2");
         assert_eq!(mesh.person_name("e1"), "Maria Garcia");
     }

@@ -4,11 +4,11 @@ use super::client::Client;
 use super::error::ApiRefusal;
 use spalla_api::access::visits::list::{ListVisits, VisitQuery};
 use spalla_api::devices::list::{DeviceQuery, ListDevices};
+use spalla_api::names::{Search, includes};
 use spalla_api::people::list::{ListPeople, PersonQuery};
 use spalla_api::people::sessions::ListRoles;
 use spalla_api::records::audit::AuditRecord;
 use spalla_api::records::names::{AuditName, AuditNameQuery, ListAuditNames};
-use spalla_api::names::{Search, includes};
 use spalla_api::{ErrorCode, PAGE_LEN_MAX, Page, PageQuery, TEXTS_MAX};
 use std::collections::BTreeMap;
 

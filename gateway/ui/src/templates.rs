@@ -17,7 +17,11 @@ const EDIT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 static TEMPLATES: LazyLock<Environment<'static>> = LazyLock::new(load);
 
 pub fn render(name: &str, context: Value) -> Result<String, Error> {
-    let text = if cfg!(debug_assertions) { recent().get_template(name)?.render(context)? } else { TEMPLATES.get_template(name)?.render(context)? };
+    let text = if cfg!(debug_assertions) {
+        recent().get_template(name)?.render(context)?
+    } else {
+        TEMPLATES.get_template(name)?.render(context)?
+    };
     Ok(right_to_left::isolate(text))
 }
 

@@ -169,7 +169,8 @@ struct Word {
 
 impl Word {
     fn new(latin: String) -> Self {
-        let replace = |text: String, (letters, sound): &(&str, &str)| if text.contains(letters) { text.replace(letters, sound) } else { text };
+        let replace =
+            |text: String, (letters, sound): &(&str, &str)| if text.contains(letters) { text.replace(letters, sound) } else { text };
         let sound = without_doubles(&SOUNDS.iter().fold(latin.clone(), replace));
         let consonant = |letter| match letter {
             // These also stand for vowels, or change the letter before them.

@@ -92,11 +92,20 @@ export function passport({ surname, given, number = "C7KX29T47", expires = "5904
 }
 
 // All keys are sent without waiting for the page, as by a scanner: a busy machine must not make a pause.
-export async function scan(page, keys) {
+export async function scan(page, keys, layout = (key) => ({ key, text: key })) {
   await page.waitForLoadState();
   const session = await page.context().newCDPSession(page);
-  const press = (key) => (key === "\n" ? { key: "Enter", text: "\r", windowsVirtualKeyCode: 13 } : { key, text: key });
+  const press = (key) => (key === "\n" ? { key: "Enter", text: "\r", windowsVirtualKeyCode: 13 } : layout(key));
   await Promise.all([...keys].map((key) => session.send("Input.dispatchKeyEvent", { type: "keyDown", ...press(key) })));
+}
+
+// A layout for `scan`: the characters of a passport from a scanner that is set to an American keyboard, at a French computer.
+export function atFrenchComputer(character) {
+  const SHIFT = 8;
+  const isDigit = /\d/.test(character);
+  const key = isDigit ? "à&é\"'(-è_ç"[character] : ({ A: "Q", Q: "A", W: "Z", Z: "W", M: "?", "<": "." }[character] ?? character);
+  const code = character === "<" ? "Comma" : `${isDigit ? "Digit" : "Key"}${character}`;
+  return { key, text: key, code, modifiers: isDigit ? 0 : SHIFT };
 }
 
 // At the front desk or on the page of a visit. It checks the visitor in, and leads to the visit.

@@ -53,7 +53,8 @@ pub fn has_letter(font: &FontRef, letter: char) -> bool {
 
 /// Blanks, and what only controls direction, joining or the variant of a letter.
 pub fn is_invisible(letter: char) -> bool {
-    let is_format = matches!(letter, '\u{ad}' | '\u{61c}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}');
+    let is_format =
+        matches!(letter, '\u{ad}' | '\u{61c}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}');
     letter == ' ' || is_format || matches!(letter, '\u{fe00}'..='\u{fe0f}' | '\u{e0100}'..='\u{e01ef}')
 }
 
@@ -79,7 +80,11 @@ fn list(folder: &Path, depth: usize, paths: &mut Vec<PathBuf>) {
 /// Lowest for an upright font without serifs in the wanted weight. The name of the file saves reading all of them.
 fn rank(path: &Path, is_bold: bool) -> [bool; 3] {
     let name = path.file_stem().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
-    [name.contains("italic") || name.contains("oblique"), !name.contains("sans"), !name.ends_with(if is_bold { "-bold" } else { "-regular" })]
+    [
+        name.contains("italic") || name.contains("oblique"),
+        !name.contains("sans"),
+        !name.ends_with(if is_bold { "-bold" } else { "-regular" }),
+    ]
 }
 
 #[cfg(test)]

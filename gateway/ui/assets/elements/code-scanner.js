@@ -1,12 +1,16 @@
 // Checks codes from the camera, and from a USB scanner that acts as a keyboard. The page is not loaded again in between, so the next code can
 // follow at once.
 
+import { americanCharacter, isWriting } from "./scanner-keys.js";
+
 const INTERVAL = 200;
 // The code that was just checked may still be in front of the camera.
 const SAME_CODE_TIME = 8000;
 // Tab ends a code if it follows the last character this quickly, as from a scanner, or if the text is longer than people type.
 const SCANNER_PAUSE_MAX = 50;
 const TYPED_LEN_MAX = 20;
+// The characters of Base45, which all codes consist of.
+const CODE = /^[A-Z\d $%*+\-./:]+$/i;
 
 class CodeScanner extends HTMLElement {
   connectedCallback() {
@@ -18,6 +22,7 @@ class CodeScanner extends HTMLElement {
     this.button.hidden = !navigator.mediaDevices;
     this.button.addEventListener("click", () => this.start());
     this.form.addEventListener("submit", (event) => this.check(event));
+    this.american = "";
     this.keys = (event) => this.key(event);
     document.addEventListener("keydown", this.keys);
     // The keyboard of a phone would cover the camera.
@@ -34,15 +39,18 @@ class CodeScanner extends HTMLElement {
     const isInField = event.target === this.field;
     const isAfterCode = isInField && event.timeStamp - this.typedAt < SCANNER_PAUSE_MAX;
     // Scanners send a line feed as Ctrl+J, which opens the downloads of the browser.
-    const isLineEnd = event.key === "Enter" || (event.ctrlKey && ["j", "m"].includes(event.key.toLowerCase()));
+    const isLineEnd = event.key === "Enter" || (event.ctrlKey && (["j", "m"].includes(event.key.toLowerCase()) || /^Key[JM]$/.test(event.code)));
     const isTabEnd = event.key === "Tab" && !event.shiftKey && (isAfterCode || this.field.value.length > TYPED_LEN_MAX);
     if (isInField && (isLineEnd || isTabEnd)) {
       event.preventDefault();
+      // The scanner is set to an American keyboard, and the computer is not.
+      if (!CODE.test(this.field.value) && CODE.test(this.american) && this.american.length >= this.field.value.length) this.field.value = this.american;
       // The second half of CR LF finds the field empty.
       if (this.field.value.trim()) this.form.requestSubmit();
-    } else if (event.key.length === 1 && !event.ctrlKey && !event.metaKey && (isInField || event.key !== " ")) {
+    } else if (isWriting(event) && !event.ctrlKey && !event.metaKey && (isInField || event.key !== " ")) {
       // Wherever somebody has clicked since the last code.
       this.field.focus();
+      this.american = (this.field.value ? this.american : "") + americanCharacter(event);
       this.typedAt = event.timeStamp;
     }
   }

@@ -5,6 +5,8 @@
 // Each mark has an id and a time, so that a repeated or late one changes nothing. Rows stay in their place while the list is in use. Where the
 // browser allows it, muster-worker.js shows the last list after a reload without a connection.
 
+import { search } from "./names.js";
+
 const RETRY_TIME = 3000;
 const REQUEST_TIME_MAX = 10_000;
 // Without a sign of life for this long, there is no connection.
@@ -19,15 +21,6 @@ const LIST_LAG_MAX = 5000;
 const MARKS_PER_REQUEST = 100;
 const TOPICS = ["muster", "areas", "visits", "devices"];
 const URGENT_FIRST = ["needs-help", "missing", "open", "safe"];
-const PLAIN_LETTERS = new Map([["ß", "ss"], ["ø", "o"], ["ł", "l"], ["đ", "d"], ["ı", "i"], ["’", "'"]]);
-
-/**
- * In lower case, and without accents, as the gateway searches (search_text.rs).
- * @param {string} text
- */
-function folded(text) {
-  return text.toLowerCase().normalize("NFD").replace(/[\u0300-\u036f]|[ßøłđı’]/g, (letter) => PLAIN_LETTERS.get(letter) ?? "");
-}
 
 class MusterList extends HTMLElement {
   connectedCallback() {
@@ -137,8 +130,7 @@ class MusterList extends HTMLElement {
   }
 
   isChosen(row) {
-    const wanted = folded(this.filter.search.trim());
-    const matches = [".name strong", ".seen"].some((part) => folded(row.querySelector(part).textContent).includes(wanted));
+    const matches = search(this.filter.search)([".name strong", ".seen"].map((part) => row.querySelector(part).textContent).join(" "));
     const subsets = ["", `area:${row.dataset.area}`, "notReached" in row.dataset ? "not-reached" : ""];
     return matches && subsets.includes(this.filter.only) && [row.dataset.state, ""].includes(this.filter.show);
   }

@@ -247,7 +247,10 @@ fn row(mesh: &spalla_engine::State, entry: Entry) -> MusterPerson {
     });
     MusterPerson {
         id: entry.person.to_string(),
-        name: mesh.distinct_name(&entry.person).filter(|_| mesh.known_name(&entry.person) == Some(entry.name.as_str())).unwrap_or(entry.name),
+        name: mesh
+            .distinct_name(&entry.person)
+            .filter(|_| mesh.known_name(&entry.person) == Some(entry.name.as_str()))
+            .unwrap_or(entry.name),
         phone: entry.phone.as_deref().map(str::to_owned),
         kind: entry.kind.as_str().into(),
         company: entry.company.as_deref().map(str::to_owned),

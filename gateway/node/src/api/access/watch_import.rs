@@ -47,7 +47,13 @@ async fn import(app: App, principal: Principal, ImportWatchList { query, body }:
 }
 
 /// What the list would add.
-fn plan(mesh: &State, file: Bytes, query: &WatchImportQuery, by: &Actor, now: Timestamp) -> Result<(WatchImport, Vec<WatchEntry>), ApiError> {
+fn plan(
+    mesh: &State,
+    file: Bytes,
+    query: &WatchImportQuery,
+    by: &Actor,
+    now: Timestamp,
+) -> Result<(WatchImport, Vec<WatchEntry>), ApiError> {
     let options = ListOptions { without_header: &["name", "reason"], ..ListOptions::default() };
     let sheet = lists::read_upload(file, &COLUMNS, options, (ROWS_MAX, TEXT_LEN_MAX))?;
     if sheet.rows.is_empty() || (sheet.heading("name").is_none() && sheet.heading("last_name").is_none()) {
@@ -103,7 +109,10 @@ mod tests {
                     Eva;Roth;;eva at home;Diebstahl\nKai;Berg;;;\n";
         let result = read(list, None).unwrap();
         assert_eq!(result.entries.iter().map(|entry| entry.names.join("; ")).collect::<Vec<_>>(), ["Odo Brandt; Otto Brand; O. Brandt"]);
-        assert_eq!(result.problems.iter().map(|problem| (problem.row, &*problem.reason)).collect::<Vec<_>>(), [(4, "email"), (5, "reason")]);
+        assert_eq!(
+            result.problems.iter().map(|problem| (problem.row, &*problem.reason)).collect::<Vec<_>>(),
+            [(4, "email"), (5, "reason")]
+        );
         assert_eq!(result.known, 1);
         assert_eq!(read("Odo Brandt\n李建国\n", Some("House ban")).unwrap().entries.len(), 2);
         assert!(read("Email,Reason\nodo@example.org,Theft\n", None).is_err());

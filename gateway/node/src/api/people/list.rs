@@ -2,8 +2,8 @@
 
 use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
-use spalla_api::people::list::{HeldRole, ListHeldRoles, ListPeople, PersonRow};
 use spalla_api::names::Search;
+use spalla_api::people::list::{HeldRole, ListHeldRoles, ListPeople, PersonRow};
 use spalla_api::{ApiError, Page};
 use spalla_engine::State;
 use spalla_engine::core::permission::{self, Place};
@@ -30,9 +30,7 @@ async fn list(app: App, principal: Principal, ListPeople { query }: ListPeople) 
         let links = if sees_logins { state.valid_login_links(now) } else { BTreeMap::new() };
         let matches = |person: &&Person| {
             let email = person.contact.get("email").filter(|_| sees_logins);
-            search
-                .as_ref()
-                .is_none_or(|search| search.finds_in([person.id.as_text(), &person.name].into_iter().chain(email)))
+            search.as_ref().is_none_or(|search| search.finds_in([person.id.as_text(), &person.name].into_iter().chain(email)))
                 && query.role.as_deref().is_none_or(|role| permission::holds_anywhere(&state, person, role))
                 && query.active.is_none_or(|active| person.is_active() == active)
                 && query.awaits_login.is_none_or(|awaits| awaits_login(&state, &links, person) == awaits)

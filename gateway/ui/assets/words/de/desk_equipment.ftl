@@ -63,6 +63,7 @@ print-too-small = Der QR-Code passt nicht auf das Etikett. Verwenden Sie größe
 print-interrupted = Der Druck wurde unterbrochen. Sehen Sie nach, ob das Schild herausgekommen ist, bevor Sie noch einmal drucken.
 print-too-late = Das Schild konnte nicht innerhalb von fünf Minuten gedruckt werden. Drucken Sie noch einmal.
 print-no-printer = Das Gebäude hat diesen Drucker nicht mehr.
+print-no-font = Das Schild wurde nicht gedruckt, weil das Gateway keine Schriftart für diesen Namen hat. Ergänzen Sie die lateinische Schreibweise in Klammern oder lassen Sie eine Schriftart installieren, und drucken Sie erneut.
 print-no-pass = Das Schild wurde nicht gedruckt, weil der Besucher gegangen war oder keinen gültigen Ausweis hatte.
 print-no-other-code = Das Etikett mit dem Code des anderen Zutrittssystems fehlt. Drucken Sie erneut, sobald es den Ausweis bestätigt hat.
 done-visit-badge = Das Schild ist angefordert. Der Besuch zeigt das Ergebnis.

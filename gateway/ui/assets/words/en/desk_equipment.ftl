@@ -63,6 +63,7 @@ print-too-small = The QR code does not fit on the label. Use larger labels, or s
 print-interrupted = Printing was interrupted. See whether the badge has come out before you print again.
 print-too-late = The badge could not be printed within five minutes. Print again.
 print-no-printer = The building no longer has this printer.
+print-no-font = The badge was not printed, because the gateway has no font for this name. Add its Latin spelling in brackets, or have a font installed, and print again.
 print-no-pass = The badge was not printed, because the visitor had left or had no working pass.
 print-no-other-code = The label with the code of the other access control system is missing. Print again once that system has confirmed the pass.
 done-visit-badge = The badge is requested. The visit shows the result.
