@@ -1,9 +1,9 @@
 //! Finds fonts for a text: DejaVu Sans Condensed, which the program contains, and for other letters those that the system has.
 
 use ab_glyph::{Font, FontRef};
-use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 /// Where Linux distributions and administrators install fonts.
 const FOLDERS: [&str; 2] = ["/usr/local/share/fonts", "/usr/share/fonts"];
@@ -13,7 +13,7 @@ const DEPTH_MAX: usize = 4;
 const FACES_MAX: u32 = 16;
 
 pub struct FontFile {
-    pub bytes: Cow<'static, [u8]>,
+    pub bytes: Arc<dyn AsRef<[u8]> + Send + Sync>,
     /// Of the font in a collection.
     pub index: u32,
 }
@@ -27,7 +27,7 @@ fn search(text: &str, is_bold: bool, folders: &[&Path]) -> Option<Vec<FontFile>>
     let own = if is_bold { dejavu::sans_condensed::bold() } else { dejavu::sans_condensed::regular() };
     let mut missing: BTreeSet<char> = text.chars().filter(|letter| !is_invisible(*letter)).collect();
     take_letters(own, &mut missing);
-    let mut fonts = vec![FontFile { bytes: Cow::Borrowed(own), index: 0 }];
+    let mut fonts = vec![FontFile { bytes: Arc::new(own), index: 0 }];
     let mut paths = Vec::new();
     if !missing.is_empty() {
         folders.iter().for_each(|folder| list(folder, DEPTH_MAX, &mut paths));
@@ -36,7 +36,7 @@ fn search(text: &str, is_bold: bool, folders: &[&Path]) -> Option<Vec<FontFile>>
     for path in paths {
         let Ok(bytes) = std::fs::read(path) else { continue };
         if let Some(index) = take_letters(&bytes, &mut missing) {
-            fonts.push(FontFile { bytes: Cow::Owned(bytes), index });
+            fonts.push(FontFile { bytes: Arc::new(bytes), index });
         }
         if missing.is_empty() {
             break;

@@ -2,12 +2,12 @@
 
 use super::fonts::{FontFile, has_letter, is_invisible};
 use ab_glyph::{FontRef, GlyphId};
-use rustybuzz::{Direction, Face, UnicodeBuffer};
+use harfrust::{Buffer, Direction, Font, ShapeOptions, ShaperFont};
 use unicode_bidi::{Level, ParagraphBidiInfo};
 
 pub struct Typeface<'f> {
     pub outlines: FontRef<'f>,
-    face: Face<'f>,
+    face: Font,
 }
 
 /// Lengths are in ems, and `y` points up.
@@ -27,8 +27,8 @@ pub struct Line {
 
 impl<'f> Typeface<'f> {
     pub fn new(file: &'f FontFile) -> Option<Self> {
-        let outlines = FontRef::try_from_slice_and_index(&file.bytes, file.index).ok()?;
-        Some(Self { outlines, face: Face::from_slice(&file.bytes, file.index)? })
+        let outlines = FontRef::try_from_slice_and_index((*file.bytes).as_ref(), file.index).ok()?;
+        Some(Self { outlines, face: Font::new(file.bytes.clone(), file.index)? })
     }
 }
 
@@ -47,13 +47,14 @@ pub fn shape(fonts: &[Typeface], text: &str, is_right_to_left: bool) -> Line {
             pieces.reverse();
         }
         for (font, piece) in pieces {
-            let mut buffer = UnicodeBuffer::new();
+            let mut buffer = Buffer::new();
             buffer.push_str(&piece);
             buffer.set_direction(if is_reversed { Direction::RightToLeft } else { Direction::LeftToRight });
             let face = &fonts[font].face;
-            let shaped = rustybuzz::shape(face, &[], buffer);
-            let ems = |units: i32| units as f32 / face.units_per_em() as f32;
-            for (glyph, place) in shaped.glyph_infos().iter().zip(shaped.glyph_positions()) {
+            buffer.guess_segment_properties();
+            harfrust::shape(&ShaperFont::new(face), &mut buffer, ShapeOptions::new()).expect("a new buffer with a direction");
+            let ems = |units: i32| units as f32 / f32::from(face.units_per_em());
+            for (glyph, place) in buffer.glyph_infos().iter().zip(buffer.glyph_positions()) {
                 let id = GlyphId(u16::try_from(glyph.glyph_id).unwrap_or_default());
                 line.glyphs.push(Glyph { font, id, x: line.width + ems(place.x_offset), y: ems(place.y_offset) });
                 line.width += ems(place.x_advance);
