@@ -185,6 +185,7 @@ impl Client {
         }
         let html = templates::render(template, minijinja::Value::from(Serde(values)))
             .map_err(|error| PageError::Internal(format!("{template}: {error:#}")))?;
+        let html = super::look_alikes::tell_apart(html, &self.language, &me["sites"]);
         // By this header, a test knows that it has read every page.
         let name = cfg!(debug_assertions).then(|| [("spalla-template", template.to_owned())]);
         Ok((name, Html(html)).into_response())

@@ -57,6 +57,7 @@ pub mod help;
 mod kiosk;
 mod library;
 mod lockdown;
+mod look_alikes;
 mod machine_login;
 mod mail;
 mod message_words;

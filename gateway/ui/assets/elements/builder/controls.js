@@ -56,7 +56,9 @@ export function select({ id, label, value, write }, choices, { empty = word("cho
   const isChosen = (/** @type {Choice} */ choice) => (isEmpty ? choice.value === undefined : meansTheSame(choice.value, value));
   if (!all.some(isChosen)) all.push({ value, title: isEmpty ? word("choose") : (current ?? inline(value, false)) });
   const chosen = all.find(isChosen);
-  const options = all.map((choice) => make("option", { selected: choice === chosen }, choice.title));
+  const hasTwin = (/** @type {Choice} */ choice) => all.some((other) => other !== choice && other.title === choice.title && other.group === choice.group);
+  const titleOf = (/** @type {Choice} */ choice) => (typeof choice.value === "string" && hasTwin(choice) ? `${choice.title} (${choice.value})` : choice.title);
+  const options = all.map((choice) => make("option", { selected: choice === chosen }, titleOf(choice)));
   const control = make("select", { id, "aria-label": label, onchange: () => write(all[options.findIndex((option) => option.selected)].value) });
   for (const group of new Set(all.map((choice) => choice.group))) {
     const members = options.filter((_, index) => all[index].group === group);

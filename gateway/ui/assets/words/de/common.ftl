@@ -115,3 +115,6 @@ audit-all = Alle
 audit-too-common = „{ $text }“ hat zu viele Bedeutungen, daher können Einträge fehlen. Geben Sie den vollen Namen unter „Person“ oder „Tür oder Gerät“ ein.
 audit-missing = Die Protokolle dieser Gebäude liegen nur auf deren eigenen Gateways: { $sites }.
 offline = Nicht gesendet: Es gibt keine Verbindung. Ihre Eingaben sind noch da; versuchen Sie es noch einmal.
+choice-kind-area = Bereich
+choice-kind-door = Tür
+choice-kind-room = Raum

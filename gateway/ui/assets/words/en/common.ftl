@@ -115,3 +115,6 @@ audit-all = All
 audit-too-common = “{ $text }” has too many meanings, so records may be missing. Enter the full name under “Person” or “Door or device”.
 audit-missing = The records of these buildings are stored at their own gateways: { $sites }.
 offline = Not sent: there is no connection. What you typed is still here; try again.
+choice-kind-area = Area
+choice-kind-door = Door
+choice-kind-room = Room
