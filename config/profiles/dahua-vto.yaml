@@ -1,14 +1,18 @@
 # A Dahua door station (VTO), connected through dahuavto2mqtt. The bridge ignores a second opening within the unlock time of the station.
 kind: profile
 name: dahua-vto
-version: 2
+version: 3
 title: Dahua door station
+# The bridge passes each event on at once, and many stations have no time server.
+stores_events: false
 capabilities:
   - id: lock
     type: lock
     fail_mode: secure
     state:
       lock: { stale_after_ms: 86400000 }
+    events:
+      unlocked: { title: 'The door was opened from a monitor, the app or the gateway' }
     commands:
       open:
         class: opening
@@ -38,15 +42,22 @@ convention:
   events:
     called:
       - topic: '{prefix}/Invite/Event'
-        when: .Action == "Start"
+        when: .Action == "Start" or .Action == "Pulse"
         data: '{ station: .deviceType }'
         id: '"\(.Data.UTC)-\(.Data.CallID)"'
         time: .Data.UTC * 1000
     admitted:
       - topic: '{prefix}/AccessControl/Event'
-        when: .Data.Status == 1
+        when: .Data | .Status == 1 and .Method != 4
         data: &who '.Data | { card: .CardNo, user: .UserID, holder: (if (.UserID // "") != "" then .UserID else .CardNo end) }'
         id: &id '"\(.Data.UTC)-\(.Data.CardNo)-\(.Data.UserID)"'
+        time: .Data.UTC * 1000
+    # Method 4 is a remote opening. Its `UserID` is the room that has opened, not the person who enters.
+    unlocked:
+      - topic: '{prefix}/AccessControl/Event'
+        when: .Data | .Status == 1 and .Method == 4
+        data: '{ by: "remote", user: .Data.UserID }'
+        id: *id
         time: .Data.UTC * 1000
     refused:
       - { topic: '{prefix}/AccessControl/Event', when: .Data.Status != 1, data: *who, id: *id, time: .Data.UTC * 1000 }
@@ -56,3 +67,4 @@ convention:
       bounded_by: { setting: unlock time of the station }
   extra_topics:
     publishes: ['{prefix}/#']
+    subscribes: ['{prefix}/Command/#']

@@ -2,8 +2,10 @@
 # receives only its own commands and cannot impersonate another controller.
 kind: profile
 name: esp-rfid
-version: 2
+version: 3
 title: ESP-RFID door controller
+# The controller sends each message at once or never. Without a time server, `time` counts the seconds since it started.
+stores_events: false
 capabilities:
   - id: lock
     type: lock

@@ -2,7 +2,7 @@
 # In a building whose address moves between gateways, set `keepalive: 5s` under `mqtt`.
 kind: profile
 name: esphome-cover
-version: 2
+version: 3
 title: ESPHome gate
 capabilities:
   - id: gate
@@ -33,8 +33,8 @@ convention:
     - { topic: '{prefix}/status', online: . == "online" }
   state:
     position:
-      # open, opening, closed, closing or unknown
-      - { topic: '{prefix}/cover/{object}/state', value: 'if . == null then "unknown" else ascii_downcase end' }
+      # open, opening, closed, closing or unknown; as text, or in JSON
+      - { topic: '{prefix}/cover/{object}/state', value: '.state? // . | if . == null then "unknown" else ascii_downcase end' }
   commands:
     open:
       publish: { topic: '{prefix}/cover/{object}/command', payload: '"OPEN"' }

@@ -2,7 +2,7 @@
 # ends each opening. Parameters are group addresses, e.g. release=1/2/3.
 kind: profile
 name: knx-door
-version: 2
+version: 3
 title: KNX door opener
 capabilities:
   - id: lock
@@ -32,7 +32,11 @@ convention:
   state:
     open:
       - topic: '{prefix}/{contact}'
-        value: 'if type == "object" then .value else . end | tostring | if . == "true" or . == "1" then true elif . == "false" or . == "0" then false else "unknown" end'
+        # The word depends on the datapoint type. As a boolean, 1.009 is true for a closed door: have it sent as text.
+        value: >-
+          if type == "object" then .value else . end | tostring | ascii_downcase
+          | if . == "true" or . == "1" or . == "on" or . == "open" then true
+            elif . == "false" or . == "0" or . == "off" or . == "close" or . == "closed" then false else "unknown" end
   commands:
     open:
       publish: { topic: '{prefix}/{release}/write', payload: '"true"' }

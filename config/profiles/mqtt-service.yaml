@@ -1,5 +1,5 @@
-# The login of a service that represents several devices and has no profile of its own: ring-mqtt, Z-Wave JS UI, a KNX or Loxone gateway, or the
-# Mosquitto of the building as an MQTT bridge. Its devices connect through it: each is declared with this device as its `bridge`.
+# The login of a service that represents several devices and has no profile of its own: Node-RED, or the Mosquitto of the building
+# as an MQTT bridge. Its devices connect through it: each is declared with this device as its `bridge`.
 kind: profile
 name: mqtt-service
 version: 1

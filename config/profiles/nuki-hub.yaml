@@ -2,7 +2,7 @@
 # delivery and completion on three topics. A command is done when the lock reports that its motor has finished.
 kind: profile
 name: nuki-hub
-version: 2
+version: 3
 title: Nuki lock
 capabilities:
   - id: lock
@@ -46,10 +46,11 @@ convention:
         value: 'if . == "doorOpened" then true elif . == "doorClosed" then false else "unknown" end'
   events:
     # The log contains the latest entries and is retained. The index of an entry and its time (UTC) tell which are new.
+    # The arrow key of the keypad locks the door, also with the action lock'n'go.
     admitted:
       - topic: '{root}/lock/log'
         each: &entries if type == "array" then .[] else empty end
-        when: .type == "KeypadAction" and .completionStatus == "success" and .action != "Lock"
+        when: .type == "KeypadAction" and .completionStatus == "success" and .trigger != "arrowkey" and .action != "Lock" and .action != "FullLock"
         data: >-
           { name: .authorizationName, method: .trigger,
             holder: (if (.authorizationName // "") != "" then .authorizationName else "\($device.id) code \(.authorizationId)" end) }

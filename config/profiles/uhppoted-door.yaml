@@ -6,7 +6,7 @@
 # file that `mqtt.cards` names. The controller reports its exit button only after `record-special-events`.
 kind: profile
 name: uhppoted-door
-version: 2
+version: 3
 title: Door of a Wiegand controller
 capabilities:
   - id: lock
@@ -27,6 +27,8 @@ capabilities:
     events:
       opened: { title: The door was opened }
       exit-requested: { title: The exit button was pressed }
+      forced: { title: The door was forced open, alarm: true }
+      held: { title: The door is open for too long, alarm: true }
 # "Normally closed" refuses all cards, but also the exit button and `unlock`. A door gets it only once its `egress` is declared.
 # Many strikes are not rated for continuous current and burn out when they are held open: see the data sheet, and otherwise set
 # `modes: { released: none, unlocked: none }` at the door.
@@ -43,13 +45,13 @@ convention:
     door: { title: Number of the door on the controller, default: '1' }
     card: { title: Number of the card in whose name the gateway opens the door, default: none }
     utc_offset: { title: 'Offset of the controllers'' clock from UTC, e.g. +02:00 or Z, if it is not the local time of the site', default: local }
+  # Events have the types 1 (card), 2 (door) and 3 (alarm).
   events:
     admitted:
-      - &swipe
-        topic: '{root}/events/#'
-        when: &mine >-
+      - topic: '{root}/events/#'
+        when: >-
           (.message.event // .) | (."device-id" | tostring) == $device.parameters.controller
-          and (."door-id" | tostring) == $device.parameters.door and ."event-type" != 2 and ."access-granted"
+          and (."door-id" | tostring) == $device.parameters.door and ."event-type" == 1 and ."access-granted"
         data: &swiped '(.message.event // .) | { card: (."card-number" | tostring), direction: ."direction-text", reason: ."event-reason-text" }'
         id: &sequence '(.message.event // .) | "\(."device-id")-\(."event-id")"'
         time: &clock '(.message.event // .) | .timestamp | if . == null then null else .[0:10] + "T" + .[11:19] + ($device.parameters.utc_offset | select(. != "local") // "") end'
@@ -57,16 +59,34 @@ convention:
       - topic: '{root}/events/#'
         when: >-
           (.message.event // .) | (."device-id" | tostring) == $device.parameters.controller
-          and (."door-id" | tostring) == $device.parameters.door and ."event-type" != 2 and (."access-granted" | not)
+          and (."door-id" | tostring) == $device.parameters.door and ."event-type" == 1 and (."access-granted" | not)
         data: *swiped
         id: *sequence
         time: *clock
     opened:
       - topic: '{root}/events/#'
+        # Reason 24: the door has closed. 31 to 34: the exit button was refused.
         when: >-
           (.message.event // .) | (."device-id" | tostring) == $device.parameters.controller
           and (."door-id" | tostring) == $device.parameters.door and ."event-type" == 2
+          and (."event-reason" as $reason | [24, 31, 32, 33, 34] | all(. != $reason))
         data: '(.message.event // .) | { reason: ."event-reason-text" }'
+        id: *sequence
+        time: *clock
+    held:
+      - topic: '{root}/events/#'
+        when: >-
+          (.message.event // .) | (."device-id" | tostring) == $device.parameters.controller
+          and (."door-id" | tostring) == $device.parameters.door and ."event-type" == 3 and ."event-reason" == 37
+        data: '{}'
+        id: *sequence
+        time: *clock
+    forced:
+      - topic: '{root}/events/#'
+        when: >-
+          (.message.event // .) | (."device-id" | tostring) == $device.parameters.controller
+          and (."door-id" | tostring) == $device.parameters.door and ."event-type" == 3 and ."event-reason" == 38
+        data: '{}'
         id: *sequence
         time: *clock
     exit-requested:

@@ -1,7 +1,7 @@
 # A door of UniFi Access, connected through homebridge-unifi-access. Its `lock/set` opens with `false`, until `true` locks the door again.
 kind: profile
 name: unifi-access-door
-version: 2
+version: 3
 title: Door of UniFi Access
 capabilities:
   - id: lock
@@ -34,6 +34,9 @@ convention:
     root: { title: mqttTopic of the plugin, default: unifi/access }
     mac: { title: MAC address of the hub without colons }
     exit_when: { title: 'What `rex` reports while the exit button is pressed: false for a closing contact, true for an opening one', default: none }
+  availability:
+    - { topic: '{root}/availability', online: . == "online" }
+    - { topic: '{root}/{mac}/availability', online: . == "online" }
   state:
     lock:
       - { topic: '{root}/{mac}/lock', value: 'if . == true then "locked" elif . == false then "unlocked" else "unknown" end' }

@@ -2,7 +2,7 @@
 # In a building whose address moves between gateways, set `keepalive: 5` under `mqtt`.
 kind: profile
 name: zigbee2mqtt-bridge
-version: 1
+version: 2
 title: Zigbee2MQTT
 capabilities:
   - id: bridge
@@ -19,9 +19,11 @@ convention:
   discover:
     - topic: '{base}/bridge/devices'
       propose: >-
-        .[] | select(.type != "Coordinator" and .supported != false) | . as $it
+        .[] | select(.type != "Coordinator" and .supported != false)
         | ([.definition.exposes[]? | .type, .property, (.features[]?.property)] | map(select(. != null))) as $can
-        | { name: (.friendly_name | gsub("[^A-Za-z0-9_.-]"; "-")), title: (.definition.description // ""),
+        | (.friendly_name | gsub("[ /]"; "-")) as $name
+        | { name: (if $name | test("^[A-Za-z0-9_.-]+$") then $name else .ieee_address // ($name | gsub("[^A-Za-z0-9_.-]"; "-")) end),
+            title: .friendly_name,
             parameters: { base: $device.parameters.base, friendly_name: .friendly_name },
             profile: (if ($can | index("lock")) then "zigbee2mqtt-lock" elif ($can | index("contact")) then "zigbee2mqtt-contact"
                       elif ($can | index("light") or index("switch")) then "zigbee2mqtt-switch"

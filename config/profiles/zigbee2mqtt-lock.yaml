@@ -1,7 +1,7 @@
 # A lock, connected through Zigbee2MQTT. Zigbee2MQTT does not acknowledge `set` messages, so the next reported state confirms a command.
 kind: profile
 name: zigbee2mqtt-lock
-version: 2
+version: 3
 title: Zigbee lock
 capabilities:
   - id: lock
@@ -39,6 +39,9 @@ convention:
   availability:
     - { topic: '{base}/bridge/state', online: '(.state? // .) == "online"' }
     - { topic: '{base}/{friendly_name}/availability', online: '(.state? // .) == "online"' }
+    # Zigbee2MQTT drops the commands for a name that it does not have.
+    - topic: '{base}/bridge/devices'
+      online: if type == "array" then any(.friendly_name == $device.parameters.friendly_name) else null end
   state:
     # `lock_state` is the actual state of the bolt; `state` is the last requested one.
     lock:

@@ -2,7 +2,7 @@
 # 113 is Notification.
 kind: profile
 name: zwave-js-lock
-version: 2
+version: 3
 title: Z-Wave lock
 capabilities:
   - id: lock
@@ -30,8 +30,8 @@ modes:
   normal: { covered_by: device, set_by: lock, shown_by: { property: lock, is: locked } }
 convention:
   parameters:
-    prefix: { title: 'MQTT prefix of Z-Wave JS UI, with the location of the node if there is one', default: zwave }
-    node: { title: Number of the node }
+    prefix: { title: MQTT prefix of Z-Wave JS UI, default: zwave }
+    node: { title: 'The node as in its topics, with its location if it has one: 5, nodeID_5 or Hall/Front_door' }
   availability:
     - { topic: '{prefix}/{node}/status', online: 'if type == "object" then .value else . end | if type == "boolean" then . else null end' }
   state:
@@ -47,11 +47,14 @@ convention:
         value: '.value | if . == "open" then true elif . == "closed" then false else "unknown" end'
         time: .time
   events:
+    # Each kind of operation has a topic of its own.
     unlocked:
-      - topic: '{prefix}/{node}/113/0/Access_Control/Lock_state'
-        when: .value == 2 or .value == 4 or .value == 6
-        data: '{ by: (if .value == 2 then "hand" elif .value == 4 then "radio" else "code" end) }'
-        id: '"\(.time)-\(.value)"'
+      - topic: '{prefix}/{node}/113/0/Access_Control/+'
+        when: $levels[-1] | . == "Manual_unlock_operation" or . == "RF_unlock_operation" or . == "Keypad_unlock_operation"
+        data: >-
+          { by: ({ Manual_unlock_operation: "hand", RF_unlock_operation: "radio", Keypad_unlock_operation: "code" }[$levels[-1]]),
+            user: (.value | if type == "object" then .userId else null end) }
+        id: '"\(.time)-\($levels[-1])"'
         time: .time
     jammed:
       - { topic: '{prefix}/{node}/113/0/Access_Control/Lock_state', when: .value == 11, data: '{}', id: '"\(.time)-jammed"', time: .time }

@@ -169,14 +169,10 @@ fn vendors() -> Vec<Vendor> {
                     r#"{ "type": "access", "time": NOW_S, "isknown": "false", "access": "Denied", "username": "", "uid": "4d7a", "door": "shed" }"#,
                 ),
                 Event("hq/shed", "spalla.device.refused", "4d7a"),
-                // An event of another controller, and one of last year.
+                // An event of another controller.
                 Publish(
                     "/rfid/send",
                     r#"{ "type": "access", "time": NOW_S, "isknown": "false", "access": "Denied", "uid": "ffff", "door": "garage" }"#,
-                ),
-                Publish(
-                    "/rfid/send",
-                    r#"{ "type": "access", "time": 1605991375, "isknown": "false", "access": "Denied", "uid": "4d7a", "door": "shed" }"#,
                 ),
                 EventCount(1),
             ],

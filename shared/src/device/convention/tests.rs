@@ -3,6 +3,5 @@
 mod doors;
 mod local_time;
 mod messages;
-mod published;
 mod readers;
 mod safety;

@@ -1,6 +1,8 @@
 //! One door with the ready profiles, in an area with a hard rule. Its events take the route that a gateway gives them.
 
 mod figures;
+mod ready_profiles;
+mod samples;
 mod wrong_clock;
 
 use super::contact::SETTLE_MS;
@@ -125,15 +127,24 @@ fn declare(group: &mut Harness, resources: Vec<Resource>) {
 
 impl Building {
     fn new(door: Door, contact: Contact, semantics: u32) -> Self {
+        let mut building =
+            Self::declared(&resource::read(&PROFILES.join("\n---\n")).unwrap(), &door.declaration(), door, contact, semantics);
+        if !matches!(door, Door::WithoutContact | Door::Turnstile) {
+            building.report_contact(false);
+        }
+        building
+    }
+
+    /// `devices` declares `hq/door` and `hq/contact`. They are connected, and have reported nothing.
+    fn declared(profiles: &[Resource], devices: &str, door: Door, contact: Contact, semantics: u32) -> Self {
         let mut groups = GroupPair::new(&[VISIT_FLOW.into()]);
-        let profiles = resource::read(&PROFILES.join("\n---\n")).unwrap();
         for group in [&mut groups.mesh, &mut groups.site] {
             group.check_replica = false;
             // Today's profiles may have keys that an older version refuses.
-            declare(group, profiles.clone());
+            declare(group, profiles.to_vec());
             group.state.semantics = semantics;
         }
-        declare(&mut groups.mesh, resource::read(&[door.declaration().as_str(), READERS, RULES].join("\n---\n")).unwrap());
+        declare(&mut groups.mesh, resource::read(&[devices, READERS, RULES].join("\n---\n")).unwrap());
         let resources = missing_resources(&groups.mesh.state, &groups.site.state);
         let commands = [
             Command::NodeUp { node: NodeId(1), site: "hq".into(), boot: 1, version: "1".into(), api: None },
@@ -148,9 +159,6 @@ impl Building {
         let mut building = Self { groups, door, contact, person: "anna".into(), medium, is_visitor: false, answer, serial: 0 };
         building.connect("door", true);
         building.connect("contact", true);
-        if !matches!(door, Door::WithoutContact | Door::Turnstile) {
-            building.report_contact(false);
-        }
         building
     }
 
