@@ -81,6 +81,7 @@ async fn other_devices_are_served_while_an_attack_lasts() {
         apply(hq, &spalla_tests::mesh::profile(profile)).await;
     }
     let gate = Device::connect(&declare_device(hq, json!({ "id": "hq/gate", "profile": "turnstile" })).await, Version::V5).await;
+    gate.subscribe_to_commands().await.expect("the subscription is granted");
     let stolen: Login = declare_device(hq, json!({ "id": "hq/reader", "profile": "qr-reader", "opens": "hq/gate" })).await;
     let thief = Device::connect(&stolen, Version::V5).await;
     let mqtt = hq.devices_port;

@@ -285,6 +285,11 @@ impl Broker {
         Err(error)
     }
 
+    /// Whether a connected client of this principal would receive a command on this topic.
+    pub fn is_subscribed(&self, principal: &str, topic: &str) -> bool {
+        self.core.registry.connected_sessions(principal).iter().any(|session| session.is_subscribed(topic))
+    }
+
     /// Whether a client of this principal is connected.
     pub fn is_connected(&self, principal: &str) -> bool {
         !self.core.registry.connected_sessions(principal).is_empty()

@@ -149,6 +149,10 @@ impl Session {
         deleted.iter().for_each(|queued| self.delete_stored(queued));
     }
 
+    pub fn is_subscribed(&self, topic: &str) -> bool {
+        self.state.lock().granted_qos(topic).is_some()
+    }
+
     /// Queues a device command for the current connection only. The receiver returns the outcome.
     pub fn deliver_directly(&self, message: Arc<Message>) -> Result<oneshot::Receiver<DeliveryOutcome>, DirectDeliveryError> {
         let mut state = self.state.lock();

@@ -47,7 +47,8 @@ pub enum DeviceCommand {
         /// Parameter that the profile requires, e.g. prefix=shellies/door-1. May be repeated.
         #[arg(long = "parameter", value_name = "NAME=VALUE")]
         parameters: Option<Vec<String>>,
-        /// Bridge through which the device is connected, SITE/NAME. The device then has no password of its own.
+        /// Bridge through which the device is connected, SITE/NAME. The device then has no password of its own. Default for a new
+        /// device that needs one, such as a Zigbee lock: that of its site, which is added if there is none.
         #[arg(long, value_name = "DEVICE")]
         bridge: Option<String>,
         /// For a door: how people leave while no gateway works, tested on site.
@@ -383,11 +384,13 @@ async fn list(client: &Client, json: bool) -> Result<ExitCode> {
 /// Prints user name and password of a device after `add`, `rotate` or `admit`.
 fn print_login(id: &DeviceId, bridge: Option<&DeviceId>, username: Option<&str>, password: Option<&str>) {
     outln!("device    {}", cell(id));
-    if let Some(bridge) = bridge {
-        outln!("connected through {bridge}; the device has no login of its own");
-    } else if username.is_none() {
-        outln!("it needs no MQTT login; `spalla device check {id}` shows whether it is connected");
-    } else {
+    match (bridge, username) {
+        (Some(bridge), None) => outln!("connected through {bridge}; the device has no login of its own"),
+        (Some(bridge), Some(_)) => outln!("connected through the new bridge {bridge}; enter this login there, once for all its devices"),
+        (None, None) => outln!("it needs no MQTT login; `spalla device check {id}` shows whether it is connected"),
+        (None, Some(_)) => {}
+    }
+    if username.is_some() {
         outln!("user name {}", cell(&username));
         outln!("password  {}   (not shown again; earlier passwords are no longer valid)", cell(&password));
     }

@@ -18,7 +18,7 @@ use spalla_api::resources::declarations::ShowResource;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The keys of a device that are one text each.
-const TEXTS: [&str; 7] = ["title", "zone", "opens", "direction", "contact", "egress", "watched_by"];
+const TEXTS: [&str; 8] = ["title", "zone", "bridge", "opens", "direction", "contact", "egress", "watched_by"];
 /// Beginning of the name of the field for a parameter.
 const PARAMETER: &str = "parameter-";
 /// Devices in one list of choices. Others can be typed.
@@ -70,23 +70,48 @@ fn change(device: &mut Map<String, Value>, form: &Fields) {
     device.retain(|_, value| !value.is_null());
 }
 
-/// All parameters of a device with a driver or with choices. Empty for other devices.
-async fn wiring(client: &Client, device: &Map<String, Value>) -> Result<Vec<DeviceTypeParameter>, PageError> {
+async fn type_of(client: &Client, profile: Option<&Value>) -> Result<Option<DeviceType>, PageError> {
     let types = client.call_if_served(ListDeviceTypes { query: PageQuery::default() }).await?.map(|types| types.data).unwrap_or_default();
-    let is_wired = |kind: &DeviceType| kind.protocol.is_some() || kind.parameters.iter().any(|parameter| !parameter.choices.is_empty());
-    let own = types.into_iter().find(|kind| is_wired(kind) && device.get("profile") == Some(&json!(kind.name)));
-    Ok(own.map(|kind| kind.parameters).unwrap_or_default())
+    Ok(types.into_iter().find(|kind| profile.and_then(Value::as_str) == Some(kind.name.as_str())))
+}
+
+/// All parameters of a device with a driver, a bridge or choices. Empty for other devices.
+fn wiring(kind: Option<&DeviceType>) -> &[DeviceTypeParameter] {
+    let has_choices = |kind: &DeviceType| kind.parameters.iter().any(|parameter| !parameter.choices.is_empty());
+    match kind {
+        Some(kind) if kind.protocol.is_some() || kind.bridge.is_some() || has_choices(kind) => &kind.parameters,
+        _ => &[],
+    }
+}
+
+/// Gives a device that was moved behind a bridge the topics of that bridge.
+async fn follow_bridge(client: &Client, kind: Option<&DeviceType>, before: &Value, device: &mut Value) -> Result<(), PageError> {
+    let joined = device["bridge"].as_str().filter(|_| before["bridge"] != device["bridge"]);
+    let (Some(joined), Some(needed)) = (joined, kind.and_then(|kind| kind.bridge.as_ref())) else { return Ok(()) };
+    if !needed.devices.iter().any(|known| known.as_str() == joined) {
+        return Ok(());
+    }
+    let bridge = settings::document(client, "device", joined).await?;
+    if bridge["profile"] != needed.profile.as_str() {
+        return Ok(());
+    }
+    for parameter in wiring(kind).iter().filter(|parameter| needed.parameters.contains(&parameter.name)) {
+        device["parameters"][&parameter.name] = json!(bridge["parameters"][&parameter.name].as_str().or(parameter.default.as_deref()));
+    }
+    Ok(())
 }
 
 /// Sets the parameters that had their default so far. Returns the other devices on its port if they must change with it.
 async fn rewire(client: &Client, site: &str, before: &Value, device: &mut Value, form: &Fields) -> Result<Vec<Value>, PageError> {
-    let wiring = wiring(client, before.as_object().unwrap_or(&Map::new())).await?;
-    for parameter in &wiring {
+    let kind = type_of(client, before.get("profile")).await?;
+    let wiring = wiring(kind.as_ref());
+    for parameter in wiring {
         let typed = form.get(&format!("{PARAMETER}{}", parameter.name)).map(|text| text.trim());
         if let Some(text) = typed.filter(|text| !text.is_empty() && Some(*text) != parameter.default.as_deref()) {
             device["parameters"][&parameter.name] = json!(text);
         }
     }
+    follow_bridge(client, kind.as_ref(), before, device).await?;
     let (old, new) = (&before["parameters"], &device["parameters"]);
     let changed: Vec<&str> = OF_BUS.into_iter().filter(|name| old[*name] != new[*name]).collect();
     if wiring.is_empty() || changed.is_empty() || old["port"].is_null() || old["port"] != new["port"] {
@@ -113,7 +138,8 @@ async fn rewire(client: &Client, site: &str, before: &Value, device: &mut Value,
 
 async fn page(client: &Client, site: &str, name: &str, typed: &Fields, problem: Value) -> Result<Response, PageError> {
     let device = read(client, site, name).await?.0;
-    let (mut form, wiring) = (fields(&device), wiring(client, &device).await?);
+    let kind = type_of(client, device.get("profile")).await?;
+    let (mut form, wiring) = (fields(&device), wiring(kind.as_ref()));
     let title = form.get("title").cloned();
     form.extend(typed.clone());
     let id = format!("{site}/{name}");
@@ -128,7 +154,14 @@ async fn page(client: &Client, site: &str, name: &str, typed: &Fields, problem: 
     let doors = if is_reader { list(Some("door"), None).await? } else { Vec::new() };
     let sensors = if is_door { list(Some("sensor"), None).await? } else { Vec::new() };
     let cameras = list(Some("camera"), None).await?;
+    // Only a device with topics of its own can be behind a bridge, and these come from parameters.
+    let has_topics = kind.as_ref().is_some_and(|kind| kind.protocol.is_none() && kind.connections.is_none() && !kind.parameters.is_empty());
+    let mut bridges = if has_topics { list(Some("bridge"), None).await? } else { Vec::new() };
+    if bridges.iter().any(|bridge| bridge.id.as_str() == id) {
+        bridges.clear();
+    }
     let values = json!({
+        "bridges": bridges,
         "site": site, "name": name, "heading": title, "form": form, "problem": problem, "is_door": is_door, "is_reader": is_reader,
         "zones": zones, "doors": doors, "sensors": sensors, "cameras": cameras, "choices_max": CHOICES_MAX, "wiring": wiring,
     });

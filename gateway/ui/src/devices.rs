@@ -122,9 +122,11 @@ async fn chosen_type(client: &Client, form: &DeviceForm) -> Result<Option<Device
 }
 
 /// What the chosen type needs to know.
-fn parameters(kind: Option<&DeviceType>, form: &DeviceForm) -> Vec<device_parameters::Parameter> {
+async fn parameters(client: &Client, kind: Option<&DeviceType>, form: &DeviceForm) -> Vec<device_parameters::Parameter> {
+    let Some(kind) = kind else { return Vec::new() };
+    let building = device_parameters::Building::read(client, form.site.trim()).await;
     let typed = |field: &str| form.others.get(field).and_then(|text| optional(text)).unwrap_or_default();
-    kind.map(|kind| device_parameters::fields("profile", kind, typed)).unwrap_or_default()
+    device_parameters::fields("profile", kind, &building, typed)
 }
 
 /// The titles of the profiles, by name.
@@ -149,8 +151,9 @@ async fn new_page(client: &Client, form: &DeviceForm, problem: Option<Value>) ->
     let buildings = super::access::person_doors::all_doors(client, &[]).await?;
     let kind = chosen_type(client, form).await?;
     let is_panel = kind.as_ref().is_some_and(|kind| kind.reports_fire() || kind.protocol.as_deref() == Some("sia"));
+    let parameters = parameters(client, kind.as_ref(), form).await;
     let values = json!({
-        "form": form, "parameters": parameters(kind.as_ref(), form), "is_panel": is_panel, "profiles": profiles, "buildings": buildings,
+        "form": form, "parameters": parameters, "is_panel": is_panel, "profiles": profiles, "buildings": buildings,
         "problem": problem,
     });
     client.page("pages/device_new.html", values).await
@@ -158,7 +161,7 @@ async fn new_page(client: &Client, form: &DeviceForm, problem: Option<Value>) ->
 
 async fn add(client: Client, Form(form): Form<DeviceForm>) -> Result<Response, PageError> {
     let (site, name) = (form.site.trim(), form.name.trim());
-    let fields = parameters(chosen_type(&client, &form).await?.as_ref(), &form);
+    let fields = parameters(&client, chosen_type(&client, &form).await?.as_ref(), &form).await;
     let body = NewDevice {
         id: format!("{site}/{name}"),
         profile: optional(&form.profile),
@@ -167,6 +170,7 @@ async fn add(client: Client, Form(form): Form<DeviceForm>) -> Result<Response, P
         opens: optional(&form.opens),
         direction: optional(&form.is_exit).map(|_| Direction::Out),
         parameters: Some(device_parameters::values(&fields, "profile")),
+        bridge: device_parameters::bridge(&fields, "profile"),
         ..NewDevice::default()
     };
     if name.is_empty() || name.contains(|letter: char| letter.is_whitespace() || "/+#$".contains(letter)) {

@@ -115,6 +115,9 @@ impl Company {
         for login in &logins {
             devices.push(Device::connect(login, Version::V5).await);
         }
+        for gate in &devices[..2] {
+            gate.subscribe_to_commands().await.expect("the subscription is granted");
+        }
         wait_device_online(hq, "site:hq", &logins[0]).await;
         wait_device_online(plant, "site:plant", &logins[1]).await;
         let Ok([hq_gate, plant_gate, reader, bridge]) = <[Device; 4]>::try_from(devices) else { unreachable!("one for each login") };

@@ -67,6 +67,7 @@ async fn an_alarm_is_the_same_here_and_in_its_building(olga: &Browser, mesh: &Me
     )
     .await;
     let gate = spalla_tests::Device::connect(&login, spalla_broker::client::Version::V5).await;
+    gate.subscribe_to_commands().await.expect("the subscription is granted");
     for id in ["f1", "f2", "f3"] {
         gate.publish_event("forced", &serde_json::json!({ "id": id })).await.expect("acknowledged");
     }

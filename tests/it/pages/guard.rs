@@ -29,6 +29,7 @@ async fn an_alarm_interrupts_until_a_guard_takes_it_and_ends_with_an_outcome() {
     let login = declare_device(node, json!({ "id": "hq/gate", "profile": "turnstile" })).await;
     node.api.declare("{ kind: device, id: hq/gate, profile: turnstile, title: Yard gate, watched_by: hq/camera }").await;
     let gate = Device::connect(&login, Version::V5).await;
+    gate.subscribe_to_commands().await.expect("the subscription is granted");
     let (gus, gwen) = (Browser::log_in(&node.api, "gus").await, Browser::log_in(&node.api, "gwen").await);
     let bar = async |guard: &Browser| between(&guard.page("/my-work").await, "id=\"alarm-notice\"", "class=\"top-bar\"").to_owned();
 

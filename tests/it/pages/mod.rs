@@ -3,6 +3,7 @@
 mod access;
 mod administration;
 mod all_clear;
+mod bridges;
 mod buildings;
 mod concurrent_edits;
 mod control_plane;

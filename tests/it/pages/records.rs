@@ -39,6 +39,7 @@ async fn wardens_and_auditors_find_what_they_need() {
     node.api.declare(RESOURCES).await;
     let login = declare_device(node, json!({ "id": "hq/gate", "profile": "turnstile", "title": "Main gate" })).await;
     let gate = Device::connect(&login, Version::V5).await;
+    gate.subscribe_to_commands().await.expect("the subscription is granted");
     for person in ["anna@example.com", "ben"] {
         gate.publish_event("passed", &json!({ "id": person, "direction": "in", "holder": person })).await.expect("acknowledged");
     }

@@ -61,7 +61,8 @@ pub struct NewDevice {
     pub password: Option<String>,
     /// Parameters that the convention of the profile requires, e.g. a topic prefix.
     pub parameters: Option<BTreeMap<String, String>>,
-    /// The device through which this one is connected. A device behind a bridge has no login of its own.
+    /// The device through which this one is connected. A device behind a bridge has no login of its own. Default for a new
+    /// device whose type needs a bridge, unless `password` is given: the one of its building, which is added if there is none.
     pub bridge: Option<String>,
     /// For a door of another access control system: its connection. The parameter `door` is its id there.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -82,7 +83,7 @@ pub struct NewDevice {
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct AddedDevice {
     pub id: DeviceId,
-    /// Null for a device behind a bridge, or with a driver.
+    /// That of the bridge, if it was added with the device. Null for a device behind another bridge, or with a driver.
     pub username: Option<String>,
     /// Returned only once.
     pub password: Option<String>,

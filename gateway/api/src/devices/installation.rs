@@ -3,6 +3,7 @@
 use crate::Access::Needs;
 use crate::{Data, Page, PageQuery, Scope, endpoints};
 use serde::{Deserialize, Serialize};
+use spalla_shared::id::DeviceId;
 use spalla_shared::resource::EmergencyPlan;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeMap;
@@ -47,6 +48,19 @@ pub struct DeviceType {
     /// For a door of another access control system: the titles of the connections that it can belong to, by name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub connections: Option<BTreeMap<String, String>>,
+    /// For a device that cannot connect by itself.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub bridge: Option<DeviceTypeBridge>,
+}
+
+/// The service through which devices of a type are reached.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct DeviceTypeBridge {
+    pub profile: String,
+    /// The parameters that a device takes from its bridge.
+    pub parameters: Vec<String>,
+    /// The declared bridges that can connect such a device, in the buildings that the caller sees.
+    pub devices: Vec<DeviceId>,
 }
 
 impl DeviceType {

@@ -27,7 +27,8 @@ pub struct DeviceQuery {
     pub profile: Option<String>,
     /// A group of devices, for example `doors`. `mesh` or `site:<name>` selects the Raft group whose state is read; default: `mesh`.
     pub group: Option<String>,
-    /// `door`, or what the device can do: lock, switch, sensor, counter, reader, camera, barrier, charger, tracker, alarm or display.
+    /// `door`, `bridge`, or what the device can do: lock, switch, sensor, counter, reader, camera, barrier, charger, tracker, alarm or
+    /// display.
     pub kind: Option<String>,
     pub online: Option<bool>,
     /// Ids, separated by commas: only these devices.

@@ -12,6 +12,7 @@ use spalla_broker::clock::wall_now;
 use spalla_consensus::GroupRef;
 use spalla_engine::state::changes::Topic;
 use spalla_engine::{Command, State};
+use spalla_shared::device::convention::Parameters;
 use spalla_shared::id::{DeviceId, GroupId, NodeId};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -35,6 +36,10 @@ pub struct ConnectionReporter {
     connections: Mutex<BTreeMap<DeviceId, Connection>>,
     /// The last reported availability of devices, by part of the availability, while they or their bridge are connected.
     availability: Mutex<BTreeMap<DeviceId, BTreeMap<usize, bool>>>,
+    /// The parameters of the devices behind bridges. With others, their availability was that of another device.
+    parameters: Mutex<BTreeMap<DeviceId, Parameters>>,
+    /// Doors that have a connection, over which their commands cannot arrive. The log has them as disconnected.
+    unreachable: Mutex<BTreeSet<DeviceId>>,
     /// Incremented by every possible change. Each group is updated by its own loop, so that a group without quorum does not delay
     /// the others.
     change_count: watch::Sender<u64>,
@@ -65,7 +70,15 @@ struct ConnectionChange {
 
 impl ConnectionReporter {
     pub fn new(node: NodeId, telemetry: Arc<Telemetry>) -> Self {
-        Self { node, telemetry, connections: Mutex::default(), availability: Mutex::default(), change_count: watch::Sender::new(0) }
+        Self {
+            node,
+            telemetry,
+            connections: Mutex::default(),
+            availability: Mutex::default(),
+            parameters: Mutex::default(),
+            unreachable: Mutex::default(),
+            change_count: watch::Sender::new(0),
+        }
     }
 
     pub fn connected(&self, owner: Owner, device: DeviceId, session: u64) {
@@ -116,8 +129,33 @@ impl ConnectionReporter {
         is_available
     }
 
+    pub fn set_unreachable(&self, doors: &BTreeSet<DeviceId>) {
+        let mut unreachable = self.unreachable.lock();
+        if *unreachable != *doors {
+            unreachable.clone_from(doors);
+            self.notify();
+        }
+    }
+
+    /// The devices that have a connection through the driver `owner`, also those that commands cannot reach.
+    pub fn devices_of(&self, owner: Owner) -> Vec<DeviceId> {
+        self.connections.lock().iter().filter(|(_, connection)| connection.owner == owner).map(|(device, _)| device.clone()).collect()
+    }
+
+    fn forget_outdated_availability(&self, state: &State) {
+        let mut parameters = self.parameters.lock();
+        parameters.retain(|device, _| state.has_device(device));
+        for device in state.all_devices().filter(|device| device.bridge.is_some()) {
+            let is_known = parameters.get(&device.id) == Some(&device.parameters);
+            if !is_known && parameters.insert(device.id.clone(), device.parameters.clone()).is_some() {
+                self.availability.lock().remove(&device.id);
+            }
+        }
+    }
+
     /// Adds the devices behind connected bridges, and removes those that are unavailable or no longer behind them.
     fn update_bridged_devices(&self, state: &State) {
+        self.forget_outdated_availability(state);
         let mut connections = self.connections.lock();
         let availability = self.availability.lock();
         let is_unavailable = |device: &DeviceId| availability.get(device).is_some_and(|parts| parts.values().any(|online| !online));
@@ -252,8 +290,9 @@ impl ConnectionReporter {
             self.update_bridged_devices(&state);
         }
         let connections = self.connections.lock();
+        let unreachable = self.unreachable.lock();
         let mut changes = Vec::new();
-        for (device, connection) in connections.iter() {
+        for (device, connection) in connections.iter().filter(|(device, _)| !unreachable.contains(*device)) {
             let Some(declared) = state.device_state(device) else { continue };
             let is_recorded = declared.attached.as_ref().is_some_and(|at| at.node == self.node && at.session == connection.session);
             if !is_recorded && (!connection.reported_to.contains(group.id()) || declared.attached.is_none()) {
@@ -264,7 +303,7 @@ impl ConnectionReporter {
             let device = &declared.device.id;
             let Some(attached) = declared.attached.as_ref().filter(|at| at.node == self.node) else { continue };
             // This includes devices that an earlier boot of this gateway left attached.
-            if !connections.contains_key(device) {
+            if !connections.contains_key(device) || unreachable.contains(device) {
                 changes.push(ConnectionChange { device: device.clone(), session: attached.session, online: false });
             }
         }

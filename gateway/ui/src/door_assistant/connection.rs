@@ -64,7 +64,7 @@ async fn show(client: Client, Path(door): Path<Door>, Query(guide): Query<Guide>
     page(&client, &guide, &door, Outcome::default()).await
 }
 
-/// The door, then its readers.
+/// The door, its readers, and then the bridges that connect them.
 async fn devices(client: &Client, (site, name): &Door) -> Result<Vec<DeviceRow>, ApiRefusal> {
     let id = format!("{site}/{name}");
     let query = DeviceQuery { site: Some(site.clone()), kind: Some("door".into()), search: Some(id.clone()), ..DeviceQuery::default() };
@@ -81,7 +81,13 @@ async fn devices(client: &Client, (site, name): &Door) -> Result<Vec<DeviceRow>,
     };
     let is_its_reader = |reader: &DeviceRow| reader.id.as_str() != id && reader.opens.as_ref().is_some_and(|opens| opens.as_str() == id);
     let readers = client.all(readers).await?.data.into_iter().filter(is_its_reader).take(READERS_MAX);
-    Ok(std::iter::once(door).chain(readers).collect())
+    let mut devices: Vec<DeviceRow> = std::iter::once(door).chain(readers).collect();
+    let bridges: Vec<&str> = devices.iter().filter_map(|device| Some(device.bridge.as_ref()?.as_str())).collect();
+    if !bridges.is_empty() {
+        let query = DeviceQuery { site: Some(site.clone()), ids: Some(bridges.join(",")), ..DeviceQuery::default() };
+        devices.extend(client.call(ListDevices { query }).await?.data);
+    }
+    Ok(devices)
 }
 
 pub async fn page(client: &Client, guide: &Guide, door: &Door, outcome: Outcome) -> Result<Response, PageError> {

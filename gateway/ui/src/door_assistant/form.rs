@@ -3,7 +3,7 @@
 use super::connection::{self, Outcome};
 use crate::access::editor::{Typed, readable_name_of};
 use crate::client::Client;
-use crate::device_parameters::{self, Parameter};
+use crate::device_parameters::{self, Building, Parameter};
 use crate::forms::given;
 use crate::setup::steps::{self, Guide, Step};
 use crate::{PageError, Ui, translations};
@@ -55,7 +55,7 @@ async fn page(client: &Client, guide: &Guide, form: &DoorForm, problem: Value) -
 }
 
 impl DoorForm {
-    fn read(typed: &Typed, types: &[DeviceType]) -> Self {
+    fn read(typed: &Typed, types: &[DeviceType], building: &Building) -> Self {
         let [site, title, name, profile, reader] = ["site", "title", "name", "profile", "reader"].map(|field| typed.text(field));
         let mut form = Self { site, title, name, profile, reader, ..Self::default() };
         let door = types.iter().find(|one| one.is_door && one.name == form.profile);
@@ -65,7 +65,8 @@ impl DoorForm {
         }
         let reader = types.iter().find(|one| one.is_reader && one.name == form.reader);
         for (of, chosen) in [("profile", door), ("reader", reader)] {
-            form.parameters.extend(chosen.into_iter().flat_map(|kind| device_parameters::fields(of, kind, |field| typed.text(field))));
+            form.parameters
+                .extend(chosen.into_iter().flat_map(|kind| device_parameters::fields(of, kind, building, |field| typed.text(field))));
         }
         if door.zip(reader).is_some_and(|(door, reader)| door.protocol.is_some() && door.protocol == reader.protocol) {
             let is_place = |name: &str| matches!(name, "port" | "address") || device_parameters::OF_BUS.contains(&name);
@@ -100,7 +101,8 @@ impl DoorForm {
 }
 
 async fn add(client: Client, Query(guide): Query<Guide>, Form(typed): Form<Typed>) -> Result<Response, PageError> {
-    let mut form = DoorForm::read(&typed, &connection::types(&client).await?);
+    let building = Building::read(&client, &typed.text("site")).await;
+    let mut form = DoorForm::read(&typed, &connection::types(&client).await?, &building);
     let (site, name) = (form.site.clone(), given(&form.name).unwrap_or_else(|| readable_name_of(&form.title)));
     let reader = given(&form.reader).map(|_| format!("{name}-reader"));
     if !form.why.is_empty() {
@@ -124,27 +126,29 @@ async fn add(client: Client, Query(guide): Query<Guide>, Form(typed): Form<Typed
         title: given(&form.title),
         parameters: form.parameters("profile"),
         connection: form.connection.clone(),
+        bridge: device_parameters::bridge(&form.parameters, "profile"),
         ..NewDevice::default()
     };
     let mut outcome = Outcome::default();
     match client.call(AddDevice { body }).await {
-        Ok(added) => outcome.passwords.extend(added.data.password.map(|password| (id.clone(), password))),
+        Ok(added) => outcome.passwords.extend(added.data.username.zip(added.data.password)),
         Err(refusal) => return page(&client, &guide, &form, steps::problem(refusal)?).await,
     }
     if let Some(reader) = reader.map(|name| format!("{site}/{name}")) {
         let title = Some(translations::text(&client.language, "door-reader-title", &[("door", form.title.clone())]));
         let (profile, parameters) = (given(&form.reader), form.parameters("reader"));
         let body = NewDevice {
-            id: reader.clone(),
+            id: reader,
             profile,
             title,
             opens: Some(id),
             parameters,
+            bridge: device_parameters::bridge(&form.parameters, "reader"),
             card_format: form.card_format(),
             ..NewDevice::default()
         };
         match client.call(AddDevice { body }).await {
-            Ok(added) => outcome.passwords.extend(added.data.password.map(|password| (reader, password))),
+            Ok(added) => outcome.passwords.extend(added.data.username.zip(added.data.password)),
             // The door exists, and its password must be shown.
             Err(refusal) => {
                 outcome.problem = Some(json!(translations::text(&client.language, "door-reader-refused", &[("reason", refusal.message)])))

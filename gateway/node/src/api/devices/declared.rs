@@ -1,5 +1,6 @@
 //! Devices: show one, add one with a generated password, and rotate or revoke a password. Never returns an existing password.
 
+use super::bridges;
 use crate::api::devices::reachability::Reachability;
 use crate::api::people::passwords;
 use crate::api::{App, Routes};
@@ -38,7 +39,14 @@ async fn add(app: App, principal: Principal, AddDevice { body: new }: AddDevice)
         }
         password => password,
     };
-    let new_bridge = new.bridge.as_deref().map(parse_device_id).transpose()?;
+    let given = new.parameters.clone().unwrap_or_default();
+    let is_undecided = new.bridge.is_none() && password.is_none() && find_device(&app, &id).is_none();
+    let chosen = match &new.profile {
+        Some(profile) if is_undecided => bridges::choose(&app.group.state().read(), &id.site(), profile, &given)?,
+        _ => None,
+    };
+    let new_bridge = new.bridge.as_deref().map(parse_device_id).transpose()?.or_else(|| Some(chosen.as_ref()?.id.clone()));
+    let added_bridge = chosen.filter(|bridge| find_device(&app, &bridge.id).is_none());
     let bridge_of = |existing: Option<&Device>| new_bridge.clone().or_else(|| existing.and_then(|device| device.bridge.clone()));
     let bridge = bridge_of(find_device(&app, &id).as_ref());
     let profile = new.profile.as_deref().map(Arc::from).or_else(|| Some(find_device(&app, &id)?.profile));
@@ -52,14 +60,16 @@ async fn add(app: App, principal: Principal, AddDevice { body: new }: AddDevice)
                 "device `{id}` has no login because it is connected through `{bridge}`; remove `password`"
             )));
         }
-        (None, Some(_)) => None,
+        (None, Some(_)) if added_bridge.is_none() => None,
         (Some(password), None) => Some(passwords::chosen(password).await?),
-        (None, None) => Some(passwords::generate()?),
+        (None, _) => Some(passwords::generate()?),
     };
-    let (password, hash) = login.unzip();
+    let (password, mut hash) = login.unzip();
+    let added_bridge = added_bridge.map(|bridge| Device { password_hash: hash.take(), ..bridge });
     let declare = |state: &spalla_engine::State| {
         let existing = state.device(&id).cloned();
-        if bridge_of(existing.as_ref()) != bridge {
+        let is_overtaken = added_bridge.as_ref().is_some_and(|added| state.has_device(&added.id));
+        if is_overtaken || bridge_of(existing.as_ref()) != bridge {
             let message = format!("another request has just changed how device `{id}` is connected; try again");
             return Err(ApiError::new(ErrorCode::Conflict, message));
         }
@@ -80,6 +90,7 @@ async fn add(app: App, principal: Principal, AddDevice { body: new }: AddDevice)
         device.groups = new.groups.as_ref().map_or(device.groups, |groups| groups.iter().map(|group| group.as_str().into()).collect());
         device.zone = new.zone.as_deref().map(Into::into).or(device.zone);
         device.opens = opens.clone().or(device.opens);
+        let joins_bridge = device.bridge != bridge;
         device.bridge = bridge.clone();
         device.connection = new.connection.as_deref().map(Into::into).or(device.connection);
         device.egress = new.egress.or(device.egress);
@@ -90,15 +101,18 @@ async fn add(app: App, principal: Principal, AddDevice { body: new }: AddDevice)
             None => device.parameters,
         };
         device.password_hash = hash.clone().or(device.password_hash);
-        let declared = Resource::Device(device.clone());
-        principal.require_declaration(&app, state, &declared)?;
-        Ok((vec![declared], device))
+        if joins_bridge && let Some(joined) = added_bridge.as_ref().or_else(|| state.device(bridge.as_ref()?)) {
+            bridges::take_parameters(state, &mut device, joined, &given);
+        }
+        let declared: Vec<Resource> = added_bridge.iter().chain([&device]).cloned().map(Resource::Device).collect();
+        declared.iter().try_for_each(|resource| principal.require_declaration(&app, state, resource))?;
+        Ok((declared, device))
     };
     let changed = declare(&app.group.state().read()).ok();
     changed.map_or(Ok(()), |(_, device)| super::rewiring::check(&app, &device))?;
     let (deployed, device) = update(&app.group, &by, declare).await?;
     let (publishes, subscribes) = mqtt_topics(&app, &device);
-    let username = password.as_ref().map(|_| id.to_string());
+    let username = password.as_ref().map(|_| device.bridge.as_ref().unwrap_or(&id).to_string());
     let mut findings = door_findings(&app, std::slice::from_ref(&id));
     findings.extend(super::sites::unknown(&app.group.state().read(), &[], std::iter::once(&id)));
     Ok(Data { data: AddedDevice { id, username, password, bridge: device.bridge, index: deployed.index, publishes, subscribes, findings } })
@@ -116,9 +130,9 @@ async fn show(app: App, ShowDevice { site, name }: ShowDevice) -> Result<Read<De
     };
     let (publishes, subscribes) = mqtt_topics(&app, &device);
     let login = match &device.bridge {
-        _ if device.has_password() => MqttLogin::Password,
-        _ if device.is_revoked() => MqttLogin::Revoked,
         Some(_) => MqttLogin::Bridge,
+        None if device.has_password() => MqttLogin::Password,
+        None if device.is_revoked() => MqttLogin::Revoked,
         None => MqttLogin::None,
     };
     let (mut telemetry, reported_by) = telemetry_of(&app, &id).await;
@@ -167,12 +181,12 @@ fn no_mqtt_login(id: &DeviceId) -> ApiError {
     ))
 }
 
-/// The gateway that cannot connect a device with a driver knows why.
+/// The gateway that cannot connect a door, or a device with a driver, knows why.
 async fn remote_problem(app: &App, id: &DeviceId) -> Option<(Option<DeviceView>, Option<NodeId>)> {
     let gateways = {
         let state = app.group.state().read();
         let device = state.device(id)?;
-        if device.connection.is_none() {
+        if device.connection.is_none() && !state.profile(&device.profile)?.is_door() {
             protocol_of(&state, &device.profile)?;
         }
         state.gateways_of(&id.site())

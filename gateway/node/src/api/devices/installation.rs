@@ -30,6 +30,16 @@ async fn types(app: App, principal: Principal, ListDeviceTypes { query }: ListDe
     for doors in &system_doors {
         mark_system_door(&mut types, doors, None);
     }
+    {
+        let state = app.group.state().read();
+        let sites = principal.sites(&state, Verb::View);
+        for kind in types.values_mut() {
+            kind.bridge = super::bridges::describe(&state, &kind.name);
+            if let Some(bridge) = &mut kind.bridge {
+                bridge.devices.retain(|device| sites.contains(Some(&device.site())));
+            }
+        }
+    }
     if principal.decide(&app.group.state().read(), Verb::Connections, &Place::Everywhere).is_ok() {
         let state = app.group.state().read();
         for connection in state.all_connections() {
@@ -67,6 +77,7 @@ fn describe(profile: &Profile) -> (String, DeviceType) {
         stays_locked_without_power: profile.stays_locked_without_power(),
         parameters: parameters.collect(),
         connections: None,
+        bridge: None,
         protocol: profile.protocol().map(|protocol| protocol.as_str().into()),
     };
     (described.name.clone(), described)

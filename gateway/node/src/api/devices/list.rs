@@ -100,6 +100,7 @@ fn last_gateway(entry: &DeviceState) -> Option<NodeId> {
 fn is_kind(profile: &Profile, kind: &str) -> bool {
     match kind {
         "door" => profile.is_door(),
+        "bridge" => profile.convention.as_ref().is_some_and(|convention| convention.bridge),
         _ => profile.capabilities.iter().any(|capability| serde_json::to_value(capability.kind).is_ok_and(|own| own == kind)),
     }
 }

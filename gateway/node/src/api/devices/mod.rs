@@ -3,6 +3,7 @@
 mod activity;
 pub mod alarm_pictures;
 pub mod alarms;
+mod bridges;
 pub mod cameras;
 mod commands;
 pub mod commissioning;

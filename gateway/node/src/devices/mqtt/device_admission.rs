@@ -48,6 +48,11 @@ pub fn resources_to_deploy(
     options: AdmissionOptions,
 ) -> Result<(Vec<Resource>, Device), AdmissionError> {
     let id = options.id.unwrap_or_else(|| proposed.id.clone());
+    if let Some(existing) = state.device(&id).filter(|existing| proposed.can_take_over(existing)) {
+        let bridge = Some(proposed.bridge.clone());
+        let device = Device { bridge, parameters: proposed.parameters.clone(), ..existing.clone() };
+        return Ok((vec![Resource::Device(device.clone())], device));
+    }
     if state.has_device(&id) {
         return Err(AdmissionError::Conflict(format!("device `{id}` already exists; choose another id")));
     }
@@ -140,7 +145,7 @@ pub(super) async fn admit_by_policy(mesh: GroupRef, proposals: Arc<Proposals>) {
 fn admission_by_policy(state: &State, proposed: &ProposedDevice) -> Option<(Vec<Resource>, Device)> {
     let bridge = state.device(&proposed.bridge)?;
     let profile = proposed.known_profile(state)?;
-    if proposed.own_login || !profile.can_be_admitted_automatically(&bridge.admits) {
+    if proposed.own_login || state.has_device(&proposed.id) || !profile.can_be_admitted_automatically(&bridge.admits) {
         return None;
     }
     resources_to_deploy(state, proposed, AdmissionOptions::default()).ok()

@@ -8,6 +8,7 @@ use spalla_shared::device::Profile;
 use spalla_shared::device::convention::{DISCOVERY_PARAMETER, PARAMETERS_MAX, Proposal};
 use spalla_shared::device::discovery::Announcement;
 use spalla_shared::id::DeviceId;
+use spalla_shared::resource::Device;
 use spalla_shared::time::Timestamp;
 use spalla_shared::topic::is_level;
 use std::collections::BTreeMap;
@@ -53,6 +54,12 @@ impl ProposedDevice {
     pub fn known_profile<'a>(&'a self, state: &'a State) -> Option<&'a Profile> {
         let declared = || state.profile(&self.profile).map(AsRef::as_ref);
         self.declares.as_ref().or_else(declared).or_else(|| spalla_library::profile(&self.profile))
+    }
+
+    /// Whether `existing` is this device, declared without its bridge. Admitting it then moves it behind the bridge.
+    pub fn can_take_over(&self, existing: &Device) -> bool {
+        let has_same_topics = existing.parameters.iter().all(|(name, value)| self.parameters.get(name) == Some(value));
+        !self.own_login && existing.bridge.is_none() && existing.profile == self.profile && has_same_topics
     }
 
     /// Whether the device is already declared, under any id, or as a sensor of another one.

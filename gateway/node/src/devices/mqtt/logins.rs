@@ -74,7 +74,8 @@ impl DeclaredLogin {
         }
         let device = state.device(&DeviceId::new(username))?;
         let accepts_certificate = device.bridge.is_none() && !device.is_revoked();
-        let hash = device.password_hash.clone();
+        // A device that was moved behind a bridge still has its hash, because no declaration removes one.
+        let hash = if device.bridge.is_none() { device.password_hash.clone() } else { None };
         Some(Self { principal: Actor::device(&device.id).as_str().into(), hash, accepts_certificate, rules: "".into() })
     }
 

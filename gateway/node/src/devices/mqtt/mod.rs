@@ -15,6 +15,7 @@ mod convention_messages;
 mod counters;
 pub mod device_admission;
 mod discovered_devices;
+mod door_subscriptions;
 pub mod home_assistant_templates;
 mod home_assistant_words;
 mod hooks;
@@ -51,6 +52,7 @@ pub struct MqttDriver {
     pub watch: Arc<MessageWatch>,
     pub proposals: Arc<Proposals>,
     gateway: Arc<dyn Gateway>,
+    hub: Arc<DeviceHub>,
     ingress: Arc<Ingress>,
     /// For the format that each device uses.
     telemetry: Arc<Telemetry>,
@@ -68,6 +70,7 @@ impl MqttDriver {
             watch: hub.watch.clone(),
             proposals: Arc::default(),
             gateway: hub.default_port(),
+            hub: hub.clone(),
             ingress: hub.ingress.clone(),
             telemetry: hub.telemetry.clone(),
             logins: Arc::new(Logins::new(options, hub.ingress.clone(), counters.clone())),
@@ -81,6 +84,7 @@ impl MqttDriver {
     pub fn start(&self, broker: &Arc<Broker>, tasks: &mut Tasks) {
         let mesh = &self.ingress.mesh;
         tasks.spawn("outdated sessions", self.logins.clone().end_outdated_sessions(broker.clone()));
+        tasks.spawn("subscriptions of doors", door_subscriptions::watch(self.hub.clone(), broker.clone()));
         tasks.spawn("birth messages", convention_messages::publish_birth_messages(mesh.clone(), broker.clone()));
         tasks.spawn("admission of devices", device_admission::admit_by_policy(mesh.clone(), self.proposals.clone()));
     }

@@ -59,6 +59,7 @@ device-problem-system-events = Durchgänge und Alarme dieser Tür können fehlen
 device-problem-no-listener = Das Gateway kann den Port für solche Geräte nicht öffnen. Vielleicht verwendet ihn ein anderes Programm oder Gateway auf demselben Rechner.
 device-problem-no-call = Das Terminal hat sich nicht gemeldet. Tragen Sie dort dieses Gateway als Cloud-Server ein, mit dem Port in Klammern. Prüfen Sie Seriennummer und IP-Adresse.
 device-problem-entry-ignored = Sein neuester Eintrag ist unlesbar oder nicht vom letzten Tag. Prüfen Sie die Uhr des Terminals.
+device-problem-not-subscribed = Es ist angemeldet, empfängt aber die Befehle dieser Tür nicht. Vergleichen Sie seine Topics mit denen der Tür.
 device-problem-port = Das Gateway kann die serielle Schnittstelle nicht verwenden. Prüfen Sie den Adapter und ob der Dienst ihn verwenden darf.
 device-problem-unreachable = Das Gateway erreicht diese Adresse nicht. Prüfen Sie Strom, Netzwerk und Adresse.
 device-problem-no-answer = Das Gerät antwortet nicht. Prüfen Sie Strom, Verkabelung, Adresse und Baudrate.

@@ -59,6 +59,7 @@ device-problem-system-events = Passages and alarms of this door may be missing.
 device-problem-no-listener = The gateway cannot open the port for such devices. Another program or gateway on its machine may be using it.
 device-problem-no-call = The terminal has not called. Enter this gateway as its cloud server, with the port in brackets. Check its serial number and IP address.
 device-problem-entry-ignored = Its newest entry is unreadable, or not of the last day. Check the clock of the terminal.
+device-problem-not-subscribed = It is logged in, but does not listen for the commands of this door. Compare its topics with those of the door.
 device-problem-port = The gateway cannot use the serial port. Check the adapter, and that the service may use it.
 device-problem-unreachable = The gateway cannot reach this address. Check power, network and address.
 device-problem-no-answer = The device does not answer. Check power, wiring, address and baud rate.
