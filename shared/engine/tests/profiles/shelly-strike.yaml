@@ -29,9 +29,10 @@ messages:
     means: ['exit-requested {} @13500']
   - topic: 'shelly-door/spalla/rpc'
     payload: '{"id":"k1","result":{"was_on":false}}'
-    means: ['lock Done', 'release Done', 'resume Done', 'unlock Accepted']
+    means: ['lock Done', 'release Done', 'resume Done', 'unlock Accepted', 'unlock-long Accepted']
 commands:
   lock: 'shelly-door/rpc {"id":"k1","method":"Switch.Set","params":{"id":0,"on":false},"src":"shelly-door/spalla"}'
   release: 'shelly-door/rpc {"id":"k1","method":"Switch.Set","params":{"id":0,"on":true},"src":"shelly-door/spalla"}'
   resume: 'shelly-door/rpc {"id":"k1","method":"Switch.Set","params":{"id":0,"on":false},"src":"shelly-door/spalla"}'
   unlock: 'shelly-door/rpc {"id":"k1","method":"Switch.Set","params":{"id":0,"on":true,"toggle_after":3},"src":"shelly-door/spalla"}'
+  unlock-long: 'shelly-door/rpc {"id":"k1","method":"Switch.Set","params":{"id":0,"on":true,"toggle_after":10},"src":"shelly-door/spalla"}'

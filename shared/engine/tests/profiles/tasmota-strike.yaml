@@ -16,7 +16,7 @@ messages:
     means: ['lock=locked']
   - topic: 'stat/door/RESULT'
     payload: '{"POWER":"ON"}'
-    means: ['release Done', 'unlock Done']
+    means: ['release Done', 'unlock Done', 'unlock-long Done']
   - topic: 'stat/door/RESULT'
     payload: '{"POWER1":"OFF"}'
     means: ['lock Done', 'resume Done']
@@ -32,3 +32,4 @@ commands:
   release: 'cmnd/door/Backlog PulseTime1 0; Power1 ON'
   resume: 'cmnd/door/Backlog Power1 OFF; PulseTime1 30'
   unlock: 'cmnd/door/Backlog PulseTime1 30; Power1 ON'
+  unlock-long: 'cmnd/door/Backlog PulseTime1 100; Power1 ON'
