@@ -244,7 +244,7 @@ fn modules_have_no_import_cycles() {
 /// As in the table in `shared/engine/src/lib.rs`. Modules in one line do not use each other either.
 const ENGINE_LAYERS: &[&[&str]] = &[
     &["flow_test"],
-    &["planner"],
+    &["planner", "evaluator"],
     &["apply"],
     &["mesh"],
     &["events", "functions", "erasure"],

@@ -320,7 +320,7 @@ async fn preview(client: &Client, paths: &[PathBuf], delete: Option<String>, jso
     Ok(())
 }
 
-fn show_preview(AccessPreview { gaining, losing, retimed, unlocked, approvers, people, .. }: &AccessPreview) {
+fn show_preview(AccessPreview { gaining, losing, retimed, unlocked, effects, approvers, people, .. }: &AccessPreview) {
     let doors = |some: &SomeDoors| counted(ids(&some.doors), some.total);
     let row = |row: &AccessChangeRow| vec![cell(&row.person.title), doors(&row.gains), doors(&row.loses), doors(&row.retimed)];
     output::table(
@@ -332,7 +332,7 @@ fn show_preview(AccessPreview { gaining, losing, retimed, unlocked, approvers, p
     if unlocked.total > 0 {
         outln!("doors that would be unlocked for everybody at other times: {}", doors(unlocked));
     }
-    outln!("this considers rules only: a policy or a block can still keep a door closed, and a pass can still open it");
+    effects.iter().for_each(|effect| outln!("{}", cell(&effect.text)));
     if !approvers.is_empty() {
         outln!("the change needs an approval by {}", some(ids(approvers)));
     }

@@ -50,6 +50,7 @@ pub async fn run(client: &Client, ApplyArgs { file: paths, dry_run, reason, emer
         outln!("{declared} applied, {changed_count} changed");
         changed.iter().for_each(|name| outln!("  {name}"));
     }
+    body.data.access.iter().for_each(|effect| outln!("access: {}", cell(&effect.text)));
     body.data.findings.iter().for_each(|finding| outln!("warning: {}", cell(finding)));
     for line in body.data.schedules.iter().flatten().chain(&body.data.secrets).chain(&body.data.policies) {
         outln!("{line}");

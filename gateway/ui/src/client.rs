@@ -12,6 +12,7 @@ use jiff::tz::TimeZone;
 use minijinja::value::Serde;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
+use spalla_api::access::answers::{AccessEffect, AccessEffectKind};
 use spalla_api::content::{Reply, Yaml};
 use spalla_api::people::sessions::{Caller, WhoAmI};
 use spalla_api::resources::apply::{AppliedResources, ApplyQuery, ApplyResources};
@@ -20,7 +21,7 @@ use spalla_api::{ApiError, Data, Endpoint, ErrorCode, Page};
 use spalla_service::cookies::{LANGUAGE_COOKIE, SESSION_COOKIE, ZONE_COOKIE, cookie};
 use std::convert::Infallible;
 use std::net::SocketAddr;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 /// Rows in one request for a list that a page needs whole. So many fit into the 512 KiB that a control plane forwards.
 pub const ROWS_PER_REQUEST: usize = 500;
@@ -42,7 +43,12 @@ pub struct Client {
     pub is_secure: bool,
     /// Why the form was refused that this page has sent.
     refusal: Option<ApiRefusal>,
+    /// `None`: the request is no form, or its effects on access were confirmed.
+    confirmation: Option<Confirmation>,
 }
+
+/// The effects on access that have stopped a form, for `access::confirmation`.
+pub type Confirmation = Arc<OnceLock<Vec<AccessEffect>>>;
 
 impl Client {
     /// The message of a refusal is in the language of the page.
@@ -120,15 +126,39 @@ impl Client {
 
     /// Declares resources from YAML documents, or only checks them.
     pub async fn apply(&self, yaml: String, dry_run: bool) -> Result<AppliedResources, ApiRefusal> {
-        Ok(self.call(ApplyResources { query: ApplyQuery { dry_run, ..ApplyQuery::default() }, body: Yaml(yaml) }).await?.data)
+        self.declare(&self.api, yaml, dry_run).await
     }
 
     /// Declares one resource if it still has this version; with `None`, if it does not exist yet.
     pub async fn apply_version(&self, yaml: String, version: Option<&str>) -> Result<AppliedResources, ApiRefusal> {
         let (condition, value) = version.map_or((header::IF_NONE_MATCH, "*"), |version| (header::IF_MATCH, version));
-        let api = self.api.clone().with_header(condition, value);
-        let applied = api.call(ApplyResources { query: ApplyQuery::default(), body: Yaml(yaml) }).await;
-        applied.map(|applied| applied.data).map_err(|error| self.translate(error))
+        self.declare(&self.api.clone().with_header(condition, value), yaml, false).await
+    }
+
+    async fn declare(&self, api: &spalla_api::Client, yaml: String, dry_run: bool) -> Result<AppliedResources, ApiRefusal> {
+        let request = |dry_run| ApplyResources { query: ApplyQuery { dry_run, ..ApplyQuery::default() }, body: Yaml(yaml.clone()) };
+        if !dry_run && self.confirmation.is_some() {
+            self.confirm(api.call(request(true)).await.map_err(|error| self.translate(error))?.data.access)?;
+        }
+        api.call(request(dry_run)).await.map(|applied| applied.data).map_err(|error| self.translate(error))
+    }
+
+    /// Refuses a form whose effects have not been confirmed. Doors for one person are what a form was filled in for, and need no question.
+    pub fn confirm(&self, effects: Vec<AccessEffect>) -> Result<(), ApiRefusal> {
+        let is_expected = |effect: &AccessEffect| effect.kind == AccessEffectKind::Gained && effect.people_total == 1;
+        match &self.confirmation {
+            Some(confirmation) if !effects.iter().all(is_expected) => {
+                confirmation.get_or_init(|| effects);
+                Err(ApiRefusal::new(ErrorCode::Conflict, translations::text(&self.language, "access-not-saved", &[])))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// For a form that has shown its effects itself.
+    #[must_use]
+    pub fn confirmed(&self) -> Self {
+        Self { confirmation: None, ..self.clone() }
     }
 
     fn translate(&self, error: ApiError) -> ApiRefusal {
@@ -240,6 +270,7 @@ impl FromRequestParts<super::Ui> for Client {
             address: address.unwrap_or_else(|| "/".into()),
             browser_zone: cookie(&parts.headers, ZONE_COOKIE).filter(|zone| TimeZone::get(zone).is_ok()),
             refusal: parts.extensions.get().cloned(),
+            confirmation: parts.extensions.get().cloned(),
             is_secure: ui.has_tls || parts.headers.get("x-forwarded-proto").is_some_and(|scheme| scheme == "https"),
         })
     }

@@ -8,6 +8,8 @@ use axum::extract::Form;
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::post;
 use serde::Deserialize;
+use spalla_api::access::answers::{AccessPreviewQuery, PreviewAccess};
+use spalla_api::content::Yaml;
 use spalla_api::resources::deletions::{DeleteResource, DeleteResourceQuery};
 
 pub fn routes() -> Router<Ui> {
@@ -25,6 +27,14 @@ struct Deletion {
 
 /// Returns to the list in which the resource was.
 async fn delete(client: Client, Form(form): Form<Deletion>) -> Result<Response, PageError> {
+    // The question on the page of a person says that they lose all access.
+    if form.kind != "person" {
+        let query =
+            AccessPreviewQuery { delete: Some(format!("{}/{}", form.kind, form.name)), limit: Some(1), ..AccessPreviewQuery::default() };
+        if let Ok(preview) = client.call_optional(PreviewAccess { query, body: Yaml(String::new()) }).await {
+            client.confirm(preview.data.effects)?;
+        }
+    }
     let deleted =
         client.call(DeleteResource { kind: form.kind.clone(), name: form.name, query: DeleteResourceQuery::default() }).await?.data;
     let list = match form.kind.as_str() {

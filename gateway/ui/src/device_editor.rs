@@ -13,7 +13,6 @@ use spalla_api::PageQuery;
 use spalla_api::content::Yaml;
 use spalla_api::devices::installation::{DeviceType, DeviceTypeParameter, ListDeviceTypes};
 use spalla_api::devices::list::{DeviceQuery, DeviceRow, ListDevices};
-use spalla_api::resources::apply::{ApplyQuery, ApplyResources};
 use spalla_api::resources::declarations::ShowResource;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -182,11 +181,7 @@ async fn save(client: Client, Path((site, name)): Path<(String, String)>, Form(m
     let mut device = Value::Object(device);
     let others = rewire(&client, &site, &before, &mut device, &form).await?;
     let yaml = others.iter().chain([&device]).map(|document| Yaml::of(document).0).collect::<Vec<_>>().join("\n---\n");
-    let applied = if others.is_empty() {
-        client.apply_version(yaml, Some(&version)).await
-    } else {
-        client.call(ApplyResources { query: ApplyQuery::default(), body: Yaml(yaml) }).await.map(|applied| applied.data)
-    };
+    let applied = if others.is_empty() { client.apply_version(yaml, Some(&version)).await } else { client.apply(yaml, false).await };
     match applied {
         Ok(result) => {
             let done = if settings::is_pending(&result) { "settings-pending" } else { "settings-applied" };

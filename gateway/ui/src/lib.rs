@@ -220,6 +220,7 @@ pub fn frame(pages: Router<Ui>, api: Router, has_tls: bool) -> Router {
     let ui = Ui::new(api, has_tls);
     pages
         .merge(assets::routes())
+        .layer(middleware::from_fn_with_state(ui.clone(), access::confirmation::ask))
         .layer(middleware::from_fn_with_state(ui.clone(), error_page::show))
         .layer(middleware::from_fn_with_state(ui.clone(), form_responses::keep))
         .layer(middleware::from_fn(browser_security::protect))

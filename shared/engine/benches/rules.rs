@@ -13,7 +13,9 @@ use spalla_engine::command::Checked;
 use spalla_engine::declare::gains;
 use spalla_engine::declare::validation;
 use spalla_engine::doors::control::PASSED_EVENT;
-use spalla_engine::doors::rules::{self, Decision, preview};
+use spalla_engine::doors::rules::{self, Decision};
+use spalla_engine::evaluator::past::Past;
+use spalla_engine::evaluator::preview;
 use spalla_engine::mesh::connectivity::OUTAGES_MAX;
 use spalla_engine::people::badges::lookup;
 use spalla_engine::state::access_rules::MembersChange;
@@ -107,10 +109,32 @@ fn main() {
         });
         let longer = Change::Resources(read(&DEFINITIONS[3].replace("20:00", "21:00")).expect("a schedule"));
         measure("find what a change of all rules widens", people, 5, |_| drop(black_box(gains::doors(&group.state, &longer))));
-        measure("preview a change of all rules", people, 1, |_| drop(black_box(preview::differences(&group.state, &longer))));
+        measure_previews(&group, people);
         measure_outage(Group { state: group.state.clone() }, &doors[..LOST_DOORS], people);
         measure_erasures(&mut group, people);
     }
+}
+
+/// One change of each kind, and the auditor's question about one day.
+fn measure_previews(group: &Group, people: usize) {
+    let policy = "kind: policy, name: p, mode: enforce, applies_to: { actions: [ grant ] }";
+    for (name, text) in [
+        ("preview a person", "{ kind: person, id: p7@example.com, department: D8, cards: [ '7' ] }".to_owned()),
+        ("preview a rule", "{ kind: access-rule, name: r1, groups: [ all ], areas: [ a1 ] }".to_owned()),
+        ("preview an area", "{ kind: area, name: a7, doors: [ hq/d1, hq/d2 ] }".to_owned()),
+        ("preview the schedule of all rules", DEFINITIONS[3].replace("20:00", "21:00")),
+        ("preview a holiday", DEFINITIONS[1].replace("05-01", "01-18")),
+        ("preview quiet hours at all doors", format!("{{ {policy}, require: {{ quiet_hours: {{ from: '18:00', until: '08:00' }} }} }}")),
+        ("preview a certificate at all doors", format!("{{ {policy}, require: {{ certificates: [ flu ] }} }}")),
+    ] {
+        let change = Change::Resources(read(&text).expect("a resource"));
+        measure(name, people, 3, |_| {
+            assert!(!preview::of_change(&group.state, &change, &Actor::system(), Timestamp(START)).effects.is_empty(), "{name}");
+        });
+    }
+    measure("who could enter at one door on one day", people, 3, |_| {
+        black_box(Past::new(group.state.clone(), DeviceId::new("hq/d7"), Timestamp(START)..Timestamp(START).plus(86_400_000)).finish());
+    });
 }
 
 /// The network of a building fails, so that each door raises an alarm, and then works again. No one is a guard.

@@ -13,7 +13,7 @@
 //! | layer | subject |
 //! |---|---|
 //! | `flow_test` | runs flows without a mesh, through `apply` |
-//! | `planner` | guesses who is the same person before a command enters the log |
+//! | `planner`, `evaluator` | guess who is the same person before a command enters the log; who can enter after a change, and who could |
 //! | `apply` | passes each command to its handler, and has the reactions between subjects |
 //! | `mesh` | gateways, and what arrives from other groups |
 //! | `events`, `functions`, `erasure` | take an event in; what flows can call; take a person out of everything |
@@ -36,6 +36,7 @@ pub mod doors;
 pub mod emergencies;
 mod entry_budget;
 pub mod erasure;
+pub mod evaluator;
 mod events;
 pub mod flow_test;
 pub mod flows;

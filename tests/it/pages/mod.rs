@@ -82,10 +82,16 @@ impl Browser {
     }
 
     /// Sends a form of the page `from` to `action`. Every page that answers a form has an address of its own, so this is a redirect.
+    /// If the effects on access are shown first, it confirms them.
     pub async fn post(&self, from: &str, action: &str, fields: &[(&str, &str)]) -> Shown {
         let fields: Vec<String> =
             fields.iter().map(|(name, value)| format!("{}={}", spalla_api::segment(name), spalla_api::segment(value))).collect();
-        self.post_body(from, action, "application/x-www-form-urlencoded", fields.join("&").into_bytes()).await
+        let send = |form: String| self.post_body(from, action, "application/x-www-form-urlencoded", form.into_bytes());
+        let shown = send(fields.join("&")).await;
+        if shown.location.contains("shown=") && self.get(&shown.location).await.text.contains("name=\"effects_confirmed\"") {
+            return send(format!("{}&effects_confirmed=yes", fields.join("&"))).await;
+        }
+        shown
     }
 
     /// As [`Self::post`], for a form with files.

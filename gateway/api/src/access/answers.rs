@@ -30,8 +30,8 @@ endpoints! {
         access: Needs(Verb::View, Scope::Any),
     }
 
-    /// Who would gain and lose which doors through access rules if these YAML documents were applied. Changes nothing. Policies,
-    /// blocks and passes are not considered.
+    /// Who would gain and lose which doors, and when, within a year after these YAML documents were applied. Changes nothing.
+    /// Blocks, door modes and passes are not considered.
     PreviewAccess {
         route: POST "/api/v1/access/preview",
         query: AccessPreviewQuery,
@@ -133,6 +133,11 @@ pub struct AccessPreview {
     pub retimed: usize,
     /// Doors that would be unlocked for everybody at other times.
     pub unlocked: SomeDoors,
+    /// What changes, where and when. At most 20, the most harmful kinds first.
+    #[serde(default)]
+    pub effects: Vec<AccessEffect>,
+    #[serde(default)]
+    pub effects_left_out: usize,
     /// Who would have to approve the change: `role:…` or `user:…`, each with its title.
     pub approvers: Vec<Titled>,
     /// By name.
@@ -141,6 +146,51 @@ pub struct AccessPreview {
     pub total: usize,
     /// Null on the last page.
     pub next: Option<String>,
+}
+
+/// What changes at the same times in one building. Each of the people is affected at one of the doors at least.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct AccessEffect {
+    pub kind: AccessEffectKind,
+    pub site: Titled,
+    pub doors: SomeDoors,
+    /// The first few of those who lose or gain.
+    pub people: Vec<Titled>,
+    pub people_total: usize,
+    /// The first few. Empty: at all times.
+    pub periods: Vec<AccessPeriod>,
+    /// Number of the others within a year.
+    pub further_periods: usize,
+    /// All this as an English sentence.
+    pub text: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum AccessEffectKind {
+    /// Somebody can enter now, and no one could after the change.
+    Closed,
+    Lost,
+    Gained,
+    /// For everybody, by a schedule.
+    Unlocked,
+    /// No longer unlocked.
+    Locked,
+    PinDemanded,
+    PinDropped,
+    TwoPeopleDemanded,
+    TwoPeopleDropped,
+}
+
+/// In the local time of the building, such as `2027-01-18T07:00`.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct AccessPeriod {
+    /// Null: now.
+    pub from: Option<String>,
+    /// Exclusive. Null: not within a year.
+    pub until: Option<String>,
+    /// From one midnight to the next.
+    pub is_whole_day: bool,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

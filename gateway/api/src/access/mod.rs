@@ -10,6 +10,7 @@ pub mod door_control;
 pub mod door_modes;
 pub mod emergencies;
 pub mod guidance;
+pub mod history;
 pub mod muster;
 pub mod muster_links;
 pub mod muster_reports;
@@ -31,6 +32,7 @@ pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[
     door_control::ENDPOINTS,
     door_modes::ENDPOINTS,
     emergencies::ENDPOINTS,
+    history::ENDPOINTS,
     muster::ENDPOINTS,
     muster_links::ENDPOINTS,
     muster_reports::ENDPOINTS,

@@ -86,6 +86,9 @@ pub struct AppliedResources {
     /// Flows that policies block, and approvals that policies in the mode `monitor` would require.
     #[serde(default)]
     pub policies: Vec<String>,
+    /// Who loses and gains which doors, and when, as in `POST /access/preview`. Only in the buildings that the caller may view.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub access: Vec<crate::access::answers::AccessEffect>,
     /// Not empty: nothing has changed yet, and the change waits for the votes on these work items. Not with `dry_run`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pending: Option<Vec<WorkItemId>>,

@@ -166,7 +166,7 @@ impl Editor {
                 return Ok(None);
             }
         }
-        self.save(client, text).await.map(Some)
+        self.save(&client.confirmed(), text).await.map(Some)
     }
 
     /// Returns the notice.

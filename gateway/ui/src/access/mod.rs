@@ -3,9 +3,11 @@
 pub mod answers;
 mod calendars;
 mod card_formats;
+pub mod confirmation;
 pub mod door_control;
 pub mod editor;
 mod groups;
+mod history;
 pub mod person_doors;
 mod rules;
 mod schedules;
@@ -20,6 +22,7 @@ pub fn routes() -> Router<Ui> {
         .merge(card_formats::routes())
         .merge(door_control::routes())
         .merge(groups::routes())
+        .merge(history::routes())
         .merge(person_doors::routes())
         .merge(rules::routes())
         .merge(schedules::routes())

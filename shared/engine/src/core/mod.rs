@@ -5,6 +5,7 @@ pub mod attachments;
 pub mod caller;
 pub mod context;
 pub mod dedupe;
+pub mod difference;
 pub mod duty;
 pub mod effect_lifecycle;
 pub(crate) mod fallback_recipient;

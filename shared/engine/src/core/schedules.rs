@@ -98,7 +98,7 @@ impl<'a> Hours<'a> {
     }
 
     /// Until the next time of day at which any period begins or ends.
-    fn until_next_boundary_ms(&self, wall: WallTime) -> Option<u64> {
+    pub(crate) fn until_next_boundary_ms(&self, wall: WallTime) -> Option<u64> {
         let times = self.schedule.hours.iter().flat_map(|period| [period.from, period.until]);
         times.map(|time| (i64::from(time.0) * MINUTE_MS - wall.0.rem_euclid(DAY_MS) - 1).rem_euclid(DAY_MS).unsigned_abs() + 1).min()
     }

@@ -9,12 +9,13 @@ use super::unused_secrets;
 use crate::Rejection;
 use crate::command::{Accepted, Checked, Reply};
 use crate::core::context::ApplyContext;
+use crate::core::difference;
 use crate::flows::schedule;
 use crate::state::State;
 use crate::visits;
 use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{Actor, GroupId, SiteId};
-use spalla_shared::resource::ResourceKey;
+use spalla_shared::resource::{Resource, ResourceKey, ResourceKind};
 use spalla_shared::value::Value;
 
 /// Users that an error names.
@@ -68,13 +69,38 @@ pub fn site_with_users(state: &State, resource: &ResourceKey) -> Option<SiteId> 
 /// Deletes the resource and everything that exists only for it. Does nothing if it is not declared.
 pub(crate) fn delete(context: &mut ApplyContext, resource: &ResourceKey, by: &Actor) {
     let kept_days = context.state.visits_kept_days();
+    let before = if difference::is_recorded(context.state) { with_dependents(context.state, resource) } else { Vec::new() };
     let is_deleted = with_kind!(resource.kind, K => K::remove(context, &resource.name, by));
     if is_deleted {
-        context.audit_resource(by.clone(), AuditAction::ResourceDeleted, (resource.kind.as_str(), &resource.name), Value::empty_object());
+        let data = differences(context.state, &before);
+        context.audit_resource(by.clone(), AuditAction::ResourceDeleted, (resource.kind.as_str(), &resource.name), data);
         context.configuration_changed();
         unused_secrets::remove(context, by);
         visits::register::renew_removals(context, kept_days);
     }
+}
+
+/// The resource, and then what changes when it is deleted. An erasure deletes a person in another way, and records none of this.
+fn with_dependents(state: &State, resource: &ResourceKey) -> Vec<(ResourceKey, Resource)> {
+    let mut keys = vec![resource.clone()];
+    if resource.kind == ResourceKind::Person {
+        let rules = state.index.rules.rules_naming(&resource.name.clone().into());
+        keys.extend(rules.iter().map(|name| ResourceKey::new(ResourceKind::AccessRule, &**name)));
+        keys.extend(state.index.badges.held.get(&resource.name).map(|id| ResourceKey::new(ResourceKind::Badge, &**id)));
+    }
+    keys.into_iter().filter_map(|key| state.declared(&key).map(|declared| (key, declared))).collect()
+}
+
+/// The data of the record of a deletion. `before`: what [`with_dependents`] has returned.
+fn differences(state: &State, before: &[(ResourceKey, Resource)]) -> Value {
+    let Some(((_, deleted), dependents)) = before.split_first() else { return Value::empty_object() };
+    let of_dependent = |(key, before): &(ResourceKey, Resource)| {
+        let data = Value::object([(difference::RESOURCE, Value::from(key.to_string()))]);
+        difference::added_to(&data, Some(before), state.declared(key).as_ref())
+    };
+    let dependents =
+        (!dependents.is_empty()).then(|| (difference::DEPENDENTS, Value::array(dependents.iter().map(of_dependent).collect())));
+    difference::added_to(&Value::object(dependents), Some(deleted), None)
 }
 
 #[cfg(test)]

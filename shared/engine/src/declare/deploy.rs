@@ -8,11 +8,11 @@ use super::kinds::deployable;
 use crate::Rejection;
 use crate::command::{Accepted, Checked, Reply};
 use crate::core::context::ApplyContext;
-use crate::core::semantics;
+use crate::core::{difference, semantics};
 use crate::state::State;
 use spalla_shared::audit::AuditAction;
 use spalla_shared::id::Actor;
-use spalla_shared::resource::Resource;
+use spalla_shared::resource::{Resource, ResourceKey};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -44,9 +44,15 @@ pub(crate) fn declare_all(context: &mut ApplyContext, resources: &[Resource], by
     check_conflicts(context.state, resources)?;
     let mut changed = Vec::new();
     for resource in resources {
+        let (kind, name) = resource.kind_and_name();
+        let key = resource.kind().filter(|_| difference::is_recorded(context.state)).map(|kind| ResourceKey::new(kind, name.as_str()));
+        let before = key.as_ref().and_then(|key| context.state.declared(key));
         if deployable(resource).declare(context, by) {
-            let (kind, name) = resource.kind_and_name();
-            context.audit_resource(by.clone(), AuditAction::ResourceDeployed, (kind, &name), deployable(resource).audit_detail());
+            let mut data = deployable(resource).audit_detail();
+            if let Some(key) = &key {
+                data = difference::added_to(&data, before.as_ref(), context.state.declared(key).as_ref());
+            }
+            context.audit_resource(by.clone(), AuditAction::ResourceDeployed, (kind, &name), data);
             changed.push(Arc::from(format!("{kind} {name}")));
             match resource {
                 Resource::Person(_) => context.state.declared_index = context.index,

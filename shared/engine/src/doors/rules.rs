@@ -19,9 +19,10 @@ use crate::core::local_time;
 use crate::core::schedules::Hours;
 use crate::state::State;
 use crate::state::access_rules::RuleIndex;
-use spalla_shared::id::{DeviceId, PersonId};
+use spalla_shared::id::{DeviceId, PersonId, SiteId};
 use spalla_shared::resource::{AccessRule, Person};
 use spalla_shared::time::Timestamp;
+use spalla_shared::time_zone::WallTime;
 use std::sync::Arc;
 
 /// Of several rules, it names the first by name. After all but `Allowed` and `Denied`, the grants of flows still count.
@@ -81,13 +82,8 @@ pub fn decide_for_all<'a>(state: &'a State, door: &DeviceId, at: Timestamp) -> V
 fn decide_among(state: &State, rules: Vec<&AccessRule>, person: &Person, door: &DeviceId, at: Timestamp) -> Decision {
     let site = door.site();
     let wall = local_time::of_site(state, &site).rules.to_wall(at);
-    // A denial does not pause on holidays, nor while its schedule has not reached this building.
     let applies = |rule: &AccessRule| {
-        let is_on = |schedule: &Arc<str>| match Hours::find(state, schedule, &site) {
-            Some(hours) => Hours { keeps_weekday: rule.deny, ..hours }.include(wall),
-            None => rule.deny,
-        };
-        rule.validity().contains(&wall) && rule.schedule.as_ref().is_none_or(is_on)
+        rule.validity().contains(&wall) && rule.schedule.as_ref().is_none_or(|name| is_scheduled(state, name, &site, rule.deny, wall))
     };
     if let Some(rule) = rules.iter().find(|rule| rule.deny && applies(rule)) {
         return Decision::Denied { rule: rule.name.clone() };
@@ -103,6 +99,14 @@ fn decide_among(state: &State, rules: Vec<&AccessRule>, person: &Person, door: &
         }
     }
     unmet.or(outside).unwrap_or(Decision::NoRule)
+}
+
+/// A restriction does not pause on holidays, nor while its schedule has not reached this building.
+pub(crate) fn is_scheduled(state: &State, schedule: &str, site: &SiteId, is_restriction: bool, wall: WallTime) -> bool {
+    match Hours::find(state, schedule, site) {
+        Some(hours) => Hours { keeps_weekday: is_restriction, ..hours }.include(wall),
+        None => is_restriction,
+    }
 }
 
 /// `false` for somebody who has left.

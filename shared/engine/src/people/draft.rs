@@ -12,6 +12,7 @@ use super::badges::{changes as badges, lookup};
 use super::{certificate_expiry, doubts, known_leavers, last_day, passed_cards};
 use super::{guesses, inquiry};
 use crate::core::context::ApplyContext;
+use crate::core::difference;
 use crate::core::findings::{Findings, Occasion, Question};
 use crate::state::changes::Topic;
 use crate::state::person_change::Field;
@@ -20,7 +21,7 @@ use crate::state::provenance::{self, Departure, PersonSources, Source};
 use crate::state::{State, Timer};
 use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{Actor, PersonId};
-use spalla_shared::resource::{BadgeKind, Person};
+use spalla_shared::resource::{BadgeKind, Person, Resource};
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -248,7 +249,7 @@ impl Draft {
         }
     }
 
-    fn drop_passed_cards(&mut self, context: &mut ApplyContext) {
+    fn drop_passed_cards(&mut self, context: &mut ApplyContext, by: &Actor) {
         if let Some(Fact::Cards(withdrawn)) = self.cards_question().and_then(|question| inquiry::ask(context, question)) {
             withdrawn.into_iter().for_each(|card| self.set(context.state, &Field::Card(card), None));
         }
@@ -257,14 +258,18 @@ impl Draft {
         }
         if self.before.as_ref().is_some_and(|before| !before.is_active() || !self.person.is_active()) {
             for id in passed_cards::declared_for(context.state, &self.person.id) {
-                badges::remove(context.state, &id);
+                let removed = badges::remove(context.state, &id).map(Resource::from);
+                if difference::is_recorded(context.state) {
+                    let data = difference::added_to(&Value::Null, removed.as_ref(), None);
+                    context.audit_resource(by.clone(), AuditAction::ResourceDeleted, ("badge", &id), data);
+                }
                 context.badges_changed();
             }
         }
     }
 
     fn commit_alone(mut self, context: &mut ApplyContext, by: &Actor) -> bool {
-        self.drop_passed_cards(context);
+        self.drop_passed_cards(context, by);
         let (id, is_changed) = (self.person.id.clone(), self.before.as_ref() != Some(&self.person));
         let (is_new_departure, is_out) = (self.stamp_departure(context, by), !self.person.is_active());
         if let Some(before) = &self.before {
@@ -316,7 +321,7 @@ impl Draft {
         is_new
     }
 
-    /// A declaration and a login have records of their own.
+    /// A declaration has a record of its own.
     fn audit(&self, context: &mut ApplyContext, by: &Actor, is_new_departure: bool) {
         let (subject, source) = (Actor::user(&self.person.id), ("source", Value::from(self.source.kind())));
         let blank = Person::default();
@@ -328,7 +333,17 @@ impl Draft {
                 context.audit(by.clone(), action, group, Value::object([("person", Value::String(self.person.id.to_text()))]));
             }
         }
-        if matches!(self.source, Source::Manual | Source::Feed(_) | Source::Scim) && (self.before.is_none() || !others.is_empty()) {
+        let has_differences = difference::is_recorded(context.state);
+        let with_difference = |data: Value| {
+            if !has_differences {
+                return data;
+            }
+            difference::added_to(&data, self.before.clone().map(Resource::from).as_ref(), Some(&self.person.clone().into()))
+        };
+        let is_login = has_differences && self.source == Source::SingleSignOn;
+        if (is_login || matches!(self.source, Source::Manual | Source::Feed(_) | Source::Scim))
+            && (self.before.is_none() || !others.is_empty())
+        {
             let roles = |is_given: bool| {
                 let roles = others.iter().filter(|(field, value)| matches!(field, Field::Role(_)) && value.is_some() == is_given);
                 Value::array(roles.filter_map(|(field, _)| field.key().cloned()).map(Value::String).collect())
@@ -340,14 +355,14 @@ impl Draft {
                 by.clone(),
                 if self.before.is_some() { AuditAction::PersonUpdated } else { AuditAction::PersonAdded },
                 subject.as_str(),
-                data,
+                with_difference(data),
             );
         }
         // Somebody who is taken for a leaver loses their access without a new deactivation.
         if is_new_departure || self.before.as_ref().is_some_and(Person::is_active) && !self.person.is_active() {
-            context.audit(by.clone(), AuditAction::PersonDeactivated, subject.as_str(), Value::object([source]));
+            context.audit(by.clone(), AuditAction::PersonDeactivated, subject.as_str(), with_difference(Value::object([source])));
         } else if !before.is_active() && self.person.is_active() {
-            context.audit(by.clone(), AuditAction::PersonReactivated, subject.as_str(), Value::object([source]));
+            context.audit(by.clone(), AuditAction::PersonReactivated, subject.as_str(), with_difference(Value::object([source])));
         }
     }
 }

@@ -41,7 +41,7 @@ pub(super) fn timer(state: &State, person: &Person) -> Option<Timer> {
     Some(Timer { due, kind: TimerKind::LastDayReview })
 }
 
-fn end(state: &State, person: &Person) -> Option<Timestamp> {
+pub(crate) fn end(state: &State, person: &Person) -> Option<Timestamp> {
     let second = last_second(person.last_day()?)?;
     let midnight = midnight_after(state, second);
     if !state.rules().last_days_include_the_shift() {

@@ -7,10 +7,12 @@ mod change_over;
 pub mod credentials;
 pub mod door_control;
 pub mod door_modes;
+pub(super) mod effects;
 pub mod emergencies;
 mod entitlements;
 pub(super) mod fire_readiness;
 pub(super) mod guidance;
+mod history;
 pub mod muster;
 pub mod muster_links;
 mod muster_reports;
@@ -41,6 +43,7 @@ pub fn routes() -> Routes {
         .merge(muster_links::routes())
         .merge(muster_reports::routes())
         .merge(entitlements::routes())
+        .merge(history::routes())
         .merge(passages::routes())
         .merge(pins::routes())
         .merge(preview::routes())

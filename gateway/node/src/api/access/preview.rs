@@ -1,23 +1,23 @@
 //! What a change would do to who may open which door, before it is saved.
 
+use super::effects::{self, Names};
 use super::titles::{self, position, titled};
 use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
 use crate::declare::deploy::in_background;
-use spalla_api::access::answers::{AccessChangeRow, AccessPreview, AccessPreviewQuery, PreviewAccess, SomeDoors};
+use spalla_api::access::answers::{AccessChangeRow, AccessPreview, AccessPreviewQuery, PreviewAccess};
 use spalla_api::access::rules::Titled;
 use spalla_api::content::Yaml;
 use spalla_api::{ApiError, Read};
-use spalla_engine::State;
 use spalla_engine::core::permission;
 use spalla_engine::declare::change_control::required_approvals;
 use spalla_engine::declare::{references, validation};
-use spalla_engine::doors::rules::preview::{self, Difference, Doors};
+use spalla_engine::evaluator::preview::{self, Difference, Doors, Preview};
 use spalla_engine::state::pending_change::Change;
-use spalla_shared::id::PersonId;
+use spalla_engine::{Command, State};
 use spalla_shared::resource::policy::PolicyMode;
-use spalla_shared::resource::{self, Resource, ResourceKey, ResourceKind};
-use std::collections::{BTreeMap, BTreeSet};
+use spalla_shared::resource::{self, ResourceKey, ResourceKind};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
 
@@ -42,7 +42,8 @@ async fn show(
             Some(resource) => deletion(&mesh, resource)?,
             None => declaration(&mesh, &principal, &text)?,
         };
-        Ok(app.read(answer(&mesh, &change, &query)?))
+        let preview = preview::of_change(&mesh, &change, &principal.actor, app.group.time_of_day().now);
+        Ok(app.read(answer(&mesh, &change, &preview, &query)?))
     })
     .await
 }
@@ -50,8 +51,11 @@ async fn show(
 fn declaration(mesh: &State, principal: &Principal, text: &str) -> Result<Change, ApiError> {
     let mut resources = resource::read(text).map_err(crate::api::resources::apply::unreadable)?;
     spalla_library::add_missing(mesh, &mut resources)?;
-    validation::deploy(mesh, resources.clone(), principal.actor.clone())?;
-    Ok(Change::Resources(resources))
+    // The command has what the gateway adds, such as the rules of a time zone.
+    match validation::deploy(mesh, resources.clone(), principal.actor.clone())? {
+        Command::Deploy { resources, .. } => Ok(Change::Resources(resources)),
+        _ => Ok(Change::Resources(resources)),
+    }
 }
 
 fn deletion(mesh: &State, text: &str) -> Result<Change, ApiError> {
@@ -62,22 +66,17 @@ fn deletion(mesh: &State, text: &str) -> Result<Change, ApiError> {
     Ok(Change::Deletion(resource))
 }
 
-fn answer(mesh: &State, change: &Change, query: &AccessPreviewQuery) -> Result<AccessPreview, ApiError> {
-    let differences = preview::differences(mesh, change);
-    let count = |doors: fn(&Difference) -> &Doors| differences.values().filter(|difference| doors(difference).total > 0).count();
-    let declared = if let Change::Resources(resources) = change { resources.as_slice() } else { &[] };
-    let names: BTreeMap<&PersonId, &str> = declared
-        .iter()
-        .filter_map(|resource| if let Resource::Person(one) = resource { Some((&one.id, &*one.name)) } else { None })
-        .collect();
-    let found = differences.iter().filter_map(|(id, difference)| {
-        let person = names.get(id).map_or_else(|| titles::person(mesh, id), |name| titled(id, Some(name)));
+fn answer(mesh: &State, change: &Change, preview: &Preview, query: &AccessPreviewQuery) -> Result<AccessPreview, ApiError> {
+    let count = |doors: fn(&Difference) -> &Doors| preview.people.values().filter(|difference| doors(difference).total > 0).count();
+    let names = Names::after(mesh, change);
+    let found = preview.people.iter().filter_map(|(id, difference)| {
+        let person = names.of(id);
         Some((position(&person, query.search.as_deref())?, (person, difference)))
     });
     let found: Vec<_> = found.collect();
     let total = found.len();
     let (found, next) = pagination::cut(found, query.after.as_deref(), pagination::limit(query.limit))?;
-    let some = |doors: &Doors| SomeDoors { total: doors.total, doors: doors.named.iter().map(|door| titles::door(mesh, door)).collect() };
+    let some = |doors: &Doors| effects::some_doors(mesh, doors);
     let people = found.into_iter().map(|(person, difference)| AccessChangeRow {
         person,
         gains: some(&difference.gains),
@@ -89,7 +88,9 @@ fn answer(mesh: &State, change: &Change, query: &AccessPreviewQuery) -> Result<A
         gaining: count(|difference| &difference.gains),
         losing: count(|difference| &difference.loses),
         retimed: count(|difference| &difference.retimed),
-        unlocked: some(&preview::retimed_unlocks(mesh, change)),
+        unlocked: some(&preview.unlocked),
+        effects: effects::describe(preview, &names),
+        effects_left_out: preview.effects_left_out,
         approvers: approvers.iter().map(|to| approver(mesh, to)).collect(),
         people: people.collect(),
         total,

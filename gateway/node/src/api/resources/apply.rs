@@ -3,7 +3,7 @@
 use super::declarations::Precondition;
 use super::floor_pictures::FloorPictures;
 use super::library::not_set_up;
-use crate::api::access::areas;
+use crate::api::access::{areas, effects};
 use crate::api::devices::declared::door_findings;
 use crate::api::devices::{rewiring, sites};
 use crate::api::flows::pools::{is_seen, sees_holder};
@@ -15,6 +15,7 @@ use crate::declare::deploy::{Deployed, in_background};
 use crate::declare::large_deploy::{self, LargeDeploy};
 use crate::devices::mqtt::home_assistant_templates;
 use axum::http::HeaderMap;
+use spalla_api::access::answers::AccessEffect;
 use spalla_api::content::Yaml;
 use spalla_api::resources::apply::{
     AppliedResources, ApplyQuery, ApplyResources, DeclaredPerson, DeclaredPool, DeclaredProfile, DeclaredResources, DeclaredSite,
@@ -27,11 +28,11 @@ use spalla_engine::declare::change_control::required_approvals;
 use spalla_engine::declare::export::differing;
 use spalla_engine::declare::missing_names::DeclaredNames;
 use spalla_engine::declare::policy_impact;
-use spalla_engine::declare::validation::Deployment;
+use spalla_engine::declare::validation::{self, Deployment};
 use spalla_engine::doors::rules::{equipment, preview, unserved};
 use spalla_engine::state::pending_change::Change;
 use spalla_engine::state::provenance::{Departure, Source, departures};
-use spalla_engine::version_order;
+use spalla_engine::{Command, evaluator, version_order};
 use spalla_shared::flow::plan::{FlowKey, Plan};
 use spalla_shared::flow::{Diagnostic, find_button_tag, find_hidden_effects, find_ignored_answers};
 use spalla_shared::id::{DeviceId, GroupId, RoleName, SiteId};
@@ -175,9 +176,25 @@ impl Request {
             declared: resources.iter().map(title).collect(),
             findings,
             policies,
+            access: self.effects(state, &resources),
             ..AppliedResources::default()
         };
         Ok(Prepared { is_large: large_deploy::is_large(&resources), resources, plans, pictures, response })
+    }
+
+    /// Empty also if the resources are invalid: the caller reports that.
+    fn effects(&self, state: &spalla_engine::State, resources: &[Resource]) -> Vec<AccessEffect> {
+        let Self { app, principal, .. } = self;
+        if !resources.iter().any(evaluator::preview::bears_on_access) {
+            return Vec::new();
+        }
+        let command = validation::deploy(state, resources.to_vec(), principal.actor.clone());
+        let Ok(Command::Deploy { resources, .. }) = command else { return Vec::new() };
+        let change = Change::Resources(resources);
+        let mut preview = evaluator::preview::of_change(state, &change, &principal.actor, app.group.time_of_day().now);
+        let viewed = principal.sites(state, Verb::View);
+        preview.effects.retain(|effect| viewed.contains(Some(&effect.site)));
+        effects::describe(&preview, &effects::Names::after(state, &change))
     }
 
     /// Returns the titles of the resources that would change.

@@ -2,9 +2,11 @@
 
 use super::{Deployable, Kind, Permission, Placement, Stage, check_count, check_rules_of, replace};
 use crate::core::context::ApplyContext;
+use crate::core::difference;
 use crate::core::permission::Place;
 use crate::declare::flow_text::any_text;
 use crate::state::State;
+use spalla_shared::audit::AuditAction;
 use spalla_shared::flow::plan::Plan;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::{AccessGroup, Resource, ResourceKey};
@@ -71,7 +73,13 @@ impl Kind for AccessGroup {
         any_text(document, &changes_members) && any_text(document, &|key, text| key == "group" && *text == *self.name)
     }
 
-    fn remove(context: &mut ApplyContext, name: &Arc<str>, _: &Actor) -> bool {
+    fn remove(context: &mut ApplyContext, name: &Arc<str>, by: &Actor) -> bool {
+        if difference::is_recorded(context.state) {
+            let members = context.state.people.values().filter(|person| person.is_in_group(name));
+            for id in Vec::from_iter(members.map(|person| person.id.to_text())) {
+                context.audit(by.clone(), AuditAction::AccessGroupLeft, name, Value::object([("person", Value::String(id))]));
+            }
+        }
         // A later group with this name must not have these members.
         let people = &mut context.state.people;
         people.change_all(|person| person.is_in_group(name), |person| _ = person.access_groups.get_or_insert_default().remove(name));

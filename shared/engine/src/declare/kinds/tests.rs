@@ -1,6 +1,7 @@
 use super::*;
 use crate::command::{Accepted, Command, FlowAction, SiteCommand};
 use crate::declare::{export, placement, references, validation};
+use crate::record::RecordBody;
 use crate::tests::harness::Harness;
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{DeviceId, GroupId};
@@ -210,6 +211,60 @@ fn mirror(mesh: &State, site: &mut Harness) {
     site.apply(Command::Site(command)).reply.unwrap();
     assert_eq!(placement::missing_resources(mesh, &site.state), []);
     assert_eq!(placement::deleted_resources(mesh, &site.state), []);
+}
+
+/// Changes each key of each kind, whatever its value is. Most results are invalid, so the records come from `declare_all`.
+#[test]
+fn a_change_and_its_opposite_leave_different_records() {
+    fn others(value: &serde_json::Value) -> Vec<serde_json::Value> {
+        use serde_json::Value as Json;
+        let with = |key: &str, other: Json| {
+            let mut changed = value.clone();
+            changed[key] = other;
+            changed
+        };
+        match value {
+            Json::Null => vec![true.into(), "other".into(), 7.into(), vec!["other"].into()],
+            Json::Bool(flag) => vec![(!flag).into()],
+            Json::Number(_) => vec![77.into()],
+            Json::String(text) => vec![format!("{text}1").into()],
+            Json::Array(items) if items.is_empty() => vec![vec!["other"].into()],
+            Json::Array(items) => others(&items[0]).into_iter().map(|item| vec![item].into()).chain([Json::Array(Vec::new())]).collect(),
+            Json::Object(fields) if fields.is_empty() => vec![with("other", "1".into())],
+            Json::Object(fields) => fields.iter().flat_map(|(key, own)| others(own).into_iter().map(|other| with(key, other))).collect(),
+        }
+    }
+    for kind in ResourceKind::ALL {
+        let Sample { needs, text, .. } = sample(kind);
+        let mut mesh = Harness::new(&[]);
+        deploy(&mut mesh, needs.iter().copied().chain([text]).map(read).collect());
+        let key = key_of(&read(text));
+        let original = mesh.state.declared(&key).unwrap();
+        let mut document = serde_json::json!(original);
+        let schema: serde_json::Value = serde_json::from_str(&with_kind!(kind, K => <K as resource::Declaration>::schema())).unwrap();
+        for name in schema["properties"].as_object().into_iter().flat_map(|keys| keys.keys()) {
+            document.as_object_mut().unwrap().entry(name).or_insert(serde_json::Value::Null);
+        }
+        let mut compared = 0;
+        for (name, value) in document.as_object().unwrap() {
+            for other in others(value) {
+                let mut changed = serde_json::json!(original);
+                changed[name] = other;
+                let Some(changed) = serde_json::from_value::<Resource>(changed).ok().filter(|one| key_of(one) == key) else { continue };
+                let mut state = mesh.state.clone();
+                let [there, back] = [changed, original.clone()].map(|resource| {
+                    let mut context = ApplyContext::new(&mut state, 1_000, mesh.at);
+                    drop(crate::declare::deploy::declare_all(&mut context, &[resource], &Actor::system()));
+                    let records = context.records.into_iter().map(|record| record.body);
+                    Vec::from_iter(records.filter_map(|body| if let RecordBody::Audit(audit) = body { Some(audit.data) } else { None }))
+                });
+                assert!(there.is_empty() || there != back, "{key}, key `{name}`: {there:?}");
+                compared += usize::from(!there.is_empty());
+            }
+        }
+        // A version of these never changes.
+        assert!(compared > 0 || matches!(kind, ResourceKind::Profile | ResourceKind::Connector), "no key of {key} was changed");
+    }
 }
 
 #[test]

@@ -1,11 +1,11 @@
 //! Compares the decisions at doors with a model that has no index and reads no resource. Random changes alternate with cards, around both
 //! clock changes of London. Each building decides with what it had when it was last connected, and with the blocks of its own guards.
 
-use super::preview;
 use super::tests::{PROFILES, change_members, delete, deploy, members, mirror, read, site_group, time};
 use crate::command::BlockCommand;
 use crate::doors::blocks::{self, REASON_BLOCKED};
 use crate::doors::control::PRESENTED_EVENT;
+use crate::evaluator::preview;
 use crate::fixture::event;
 use crate::record::RecordBody;
 use crate::state::block::{Block, BlockTarget};
@@ -360,8 +360,8 @@ impl Run {
 
     /// Whatever the change does to a decision, the preview names the person and the door. If it opens the door, the change counts as widening.
     fn check_forecast(&mut self, before: &Model, change: &Change) {
-        let (widened, differences) =
-            (crate::declare::gains::doors(&self.mesh.state, change), preview::differences(&self.mesh.state, change));
+        let forecast = preview::of_change(&self.mesh.state, change, &"system".into(), self.mesh.state.clock);
+        let (widened, differences) = (crate::declare::gains::doors(&self.mesh.state, change), forecast.people);
         for _ in 0..100 {
             let (person, number) = (self.random.random_range(0..COUNT), self.random.random_range(0..COUNT));
             let (at, id) = (self.mesh.state.clock.plus(self.random.random_range(0..4 * 86_400_000)), DeviceId::new(door(number)));
@@ -369,9 +369,11 @@ impl Run {
                 [before, &self.model].map(|model| matches!(model.by_rules(person, number, wall(number % 2, at)), GRANTED | REASON_POLICY));
             let difference = differences.get(format!("p{person}").as_str());
             let is_named = difference.is_some_and(|found| {
-                found.retimed.named.contains(&id) || if can { &found.gains } else { &found.loses }.named.contains(&id)
+                found.retimed.named.contains(&id) || found.gains.named.contains(&id) || found.loses.named.contains(&id)
             });
-            assert!(could == can || is_named, "the preview lacks p{person} at {id}, {at}: {change:?}");
+            let [was_admitted, is_admitted] =
+                [before, &self.model].map(|model| model.by_rules(person, number, wall(number % 2, at)) == GRANTED);
+            assert!(was_admitted == is_admitted || is_named, "the preview lacks p{person} at {id}, {at}: {change:?}");
             assert!(
                 could || !can || before.people[person].has_left || widened.contains(&id),
                 "{id} opens for p{person} at {at}: {change:?}"

@@ -96,7 +96,7 @@ pub(crate) fn at_door<'a>(state: &'a State, mode: PolicyMode, door: &'a DeviceId
     for_rules(state, mode).filter(move |policy| selects(&policy.applies_to, door, state.index.rules.areas_of(door)))
 }
 
-fn objection(
+pub(crate) fn objection(
     state: &State,
     policy: &Policy,
     (rule, person, door): (&AccessRule, &Person, &DeviceId),

@@ -9,9 +9,9 @@ use crate::state::pending_change::Change;
 use crate::tests::harness::{Harness, json, named};
 use crate::{Accepted, ApplyContext, Command, FeedChange, FeedCommand, Reply, SiteCommand, State};
 use spalla_shared::erasure::Erasure;
-use spalla_shared::id::{Actor, DeviceId, GroupId, PersonId};
+use spalla_shared::id::{Actor, DeviceId, GroupId};
 use spalla_shared::resource::policy::PolicyMode;
-use spalla_shared::resource::{self, Resource, ResourceKey, ResourceKind, UnlockSchedule};
+use spalla_shared::resource::{self, Resource, ResourceKey, ResourceKind};
 use spalla_shared::semantics::DOORS;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -418,54 +418,6 @@ fn a_flow_changes_members_within_policies() {
     mesh.start_named("add", r#"{"id":"ben"}"#);
     assert!(!is_member(&mesh.state, "admins", "ben"));
     assert!(mesh.records.iter().any(|record| matches!(record, RecordBody::Audit(audit) if &*audit.action == "policy.denied")));
-}
-
-#[test]
-fn a_preview_names_who_gains_and_loses_which_doors() {
-    let mesh = building(&[]);
-    let preview = |change: Change| -> Vec<String> {
-        let line = |(id, difference): (&PersonId, &std::sync::Arc<preview::Difference>)| {
-            let lists = [("+", &difference.gains), ("-", &difference.loses), ("~", &difference.retimed)];
-            let doors = lists.into_iter().flat_map(|(sign, doors)| doors.named.iter().map(move |door| format!(" {sign}{}", door.name())));
-            format!("{id}{}", doors.collect::<String>())
-        };
-        preview::differences(&mesh.state, &change).iter().map(line).collect()
-    };
-    assert_eq!(
-        preview(declaring("{ kind: access-rule, name: servers, departments: [ Sales ], areas: [ server-room ] }")),
-        ["anna -server", "ben +server"]
-    );
-    assert_eq!(
-        preview(declaring("{ kind: access-rule, name: late, people: [ ben ], areas: [ entrance ], schedule: nights }")),
-        ["ben ~front"]
-    );
-    assert_eq!(preview(declaring("{ kind: access-rule, name: again, people: [ ben ], areas: [ entrance ], schedule: office }")), [""; 0]);
-    assert_eq!(preview(declaring("{ kind: person, id: cem }")), ["cem +front"]);
-    assert_eq!(preview(Change::Members(members("banned", &["anna"], &[]))), ["anna -front -server"]);
-    assert_eq!(
-        preview(Change::Deletion(ResourceKey::new(ResourceKind::AccessRule, "staff"))),
-        ["anna -front", "ben -front", "selma -front"]
-    );
-}
-
-#[test]
-fn a_preview_names_the_doors_that_would_be_unlocked_at_other_times() {
-    let mut mesh = building(&[]);
-    let front = mesh.state.devices.get_mut(&DeviceId::new("leeds/front")).unwrap();
-    front.device.unlock = Some(UnlockSchedule { schedule: "nights".into(), first_person_in: None });
-    for (change, expected) in [
-        ("{ kind: schedule, name: nights, hours: [ { days: [ thu, fri, sat ], from: '22:00', until: '09:00' } ] }", 1),
-        ("{ kind: schedule, name: nights, title: Night, hours: [ { days: [ thu, fri, sat ], from: '22:00', until: '06:00' } ] }", 0),
-        ("{ kind: schedule, name: office, hours: [ { days: [ mon ], from: '07:00', until: '20:00' } ] }", 0),
-        ("{ kind: holiday-calendar, name: england, holidays: [ { date: '12-26' } ] }", 1),
-        ("{ kind: site, name: leeds, time_zone: Europe/London, holiday_calendar: '' }", 1),
-        ("{ kind: site, name: leeds, time_zone: Europe/Paris }", 1),
-        ("{ kind: device, id: leeds/front, profile: door }", 1),
-        ("{ kind: device, id: leeds/server, profile: door }", 0),
-        ("{ kind: device, id: leeds/server, profile: door, unlock: { schedule: office } }", 1),
-    ] {
-        assert_eq!(preview::retimed_unlocks(&mesh.state, &Change::Resources(read(change))).total, expected, "{change}");
-    }
 }
 
 #[test]

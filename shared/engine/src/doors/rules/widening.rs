@@ -74,7 +74,7 @@ pub(crate) fn of_unlocking<'a>(before: &View, after: &View, doors: impl Iterator
 }
 
 /// The doors that the second view, with their second schedule, unlocks at a time at which the first does not.
-pub(super) fn unlocked_longer<'a>(
+fn unlocked_longer<'a>(
     [before, after]: [&View; 2],
     doors: impl Iterator<Item = (&'a DeviceId, [Option<&'a UnlockSchedule>; 2])>,
 ) -> Vec<&'a DeviceId> {

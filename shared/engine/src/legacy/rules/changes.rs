@@ -34,6 +34,11 @@ impl Rules {
         self.0 >= 3
     }
 
+    /// The record of a change has the difference. Before, it had a few keys of the new version.
+    pub fn records_differences(self) -> bool {
+        self.0 >= 4
+    }
+
     /// An approver can still reject a change. Before, their second vote was ignored.
     pub fn approvers_can_take_back(self) -> bool {
         self.0 >= 3

@@ -1,0 +1,209 @@
+//! When a person can pass a door, within a window of time.
+//!
+//! ```text
+//! right = (allowing rules, each without the objections of policies) without denying rules, until the last day of the person
+//! entry = right, while the person has a valid badge, and a PIN where the door demands one
+//! ```
+//! [`Door`] and [`Holder`] have all that this depends on, so equal ones are evaluated once.
+
+use super::periods::{Table, Times};
+use super::policy_periods::{Objections, Traits, tells_doors_apart};
+use crate::core::local_time;
+use crate::core::schedules::Hours;
+use crate::doors::rules::{self, policies};
+use crate::people::badges::lookup;
+use crate::people::last_day;
+use crate::state::State;
+use spalla_shared::id::{DeviceId, SiteId};
+use spalla_shared::resource::policy::PolicyMode;
+use spalla_shared::resource::{AccessRule, BadgeKind, BadgeState, Device, Direction, Person};
+use spalla_shared::time::Timestamp;
+use spalla_shared::time_zone::WallTime;
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::Arc;
+
+/// What the timelines of several states share, so that their numbers can be compared.
+pub(super) struct Numbers {
+    pub table: Table,
+    rule_names: Vec<Arc<str>>,
+    rules: BTreeMap<Arc<str>, usize>,
+}
+
+/// What has been worked out for one state. It stays valid while only people and their badges change.
+#[derive(Default)]
+pub(super) struct Timeline {
+    /// By name, building, and whether it holds on holidays as a denial does.
+    schedules: BTreeMap<(Arc<str>, SiteId, bool), Times>,
+    objections: Objections,
+}
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Door {
+    /// By the number of the rule: when it applies, and whether it denies.
+    rules: BTreeMap<usize, (Times, bool)>,
+    pub policies: Vec<Arc<str>>,
+    /// Only if a policy can tell it from other doors.
+    id: Option<DeviceId>,
+    pub has_reader: bool,
+    pub pin: Times,
+    pub two_people: Times,
+    /// For everybody, by a schedule.
+    pub unlocked: Times,
+    pub first_person_in: Option<Arc<str>>,
+}
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Holder {
+    rules: Vec<usize>,
+    employed: Times,
+    traits: Traits,
+    /// A card or a number plate.
+    pub card: Times,
+    pin: Times,
+    pub pin_alone: Times,
+}
+
+impl Numbers {
+    pub fn new(window: Range<Timestamp>) -> Self {
+        Self { table: Table::new(window), rule_names: Vec::new(), rules: BTreeMap::new() }
+    }
+
+    fn of_rule(&mut self, name: &Arc<str>) -> usize {
+        if let Some(number) = self.rules.get(name) {
+            return *number;
+        }
+        self.rules.insert(name.clone(), self.rule_names.len());
+        self.rule_names.push(name.clone());
+        self.rule_names.len() - 1
+    }
+
+    /// `is_blocked` gets the id of a badge. `None`, and whoever has left, has no rule.
+    pub fn holder(&mut self, state: &State, person: Option<&Person>, is_blocked: impl Fn(&str) -> bool) -> Holder {
+        let never = Times::NEVER;
+        let mut holder =
+            Holder { rules: Vec::new(), employed: never, traits: Traits::default(), card: never, pin: never, pin_alone: never };
+        let Some(person) = person.filter(|person| person.is_active()) else { return holder };
+        let start = self.table.window.start;
+        holder.rules = state.index.rules.rules_of(person).into_iter().map(|name| self.of_rule(name)).collect();
+        holder.employed = last_day::end(state, person).map_or(Times::ALWAYS, |end| self.table.during(start..end));
+        holder.traits = Traits::of(state, person);
+        for (id, badge) in lookup::of_person(state, &person.id) {
+            if badge.state_at(start) != BadgeState::Active || is_blocked(&id) {
+                continue;
+            }
+            let valid = self.table.during(start..badge.ends_at());
+            if badge.kind() == BadgeKind::Pin {
+                holder.pin = valid;
+                holder.pin_alone = if badge.alone { valid } else { never };
+            } else {
+                holder.card = self.table.either(holder.card, valid);
+            }
+        }
+        holder
+    }
+
+    /// The part of a right that the holder can use.
+    pub fn entry(&mut self, right: Times, holder: &Holder, door: &Door) -> Times {
+        if right == Times::NEVER {
+            return right;
+        }
+        let table = &mut self.table;
+        let alone = table.either(holder.card, holder.pin_alone);
+        let alone = table.without(alone, door.pin);
+        let with_pin = table.both(holder.card, holder.pin);
+        let usable = table.either(alone, with_pin);
+        table.both(right, usable)
+    }
+
+    /// The names of the holder's rules that allow the door at some of these times.
+    pub fn allowing_rules(&mut self, holder: &Holder, door: &Door, times: Times) -> Vec<Arc<str>> {
+        let mut names = Vec::new();
+        for number in &holder.rules {
+            if let Some((own, false)) = door.rules.get(number)
+                && self.table.both(*own, times) != Times::NEVER
+            {
+                names.push(self.rule_names[*number].clone());
+            }
+        }
+        names
+    }
+}
+
+impl Timeline {
+    /// `rules`: those that cover the door. `readers`: the devices that open it.
+    pub fn door(&mut self, numbers: &mut Numbers, state: &State, id: &DeviceId, rules: &[&AccessRule], readers: &[&Device]) -> Door {
+        let site = id.site();
+        let device = state.device(id);
+        let enforced: Vec<_> = policies::at_door(state, PolicyMode::Enforce, id).collect();
+        let is_entry = |reader: &&&Device| reader.direction.or_else(|| device?.direction) != Some(Direction::Out);
+        let entries: Vec<&&Device> = readers.iter().filter(is_entry).collect();
+        let unlock = device.and_then(|device| device.unlock.as_ref());
+        let unlocked = unlock.map_or(Times::NEVER, |unlock| self.schedule(&mut numbers.table, state, &unlock.schedule, &site, false));
+        let is_pin_required = !entries.is_empty() && entries.iter().all(|reader| reader.requires_pin);
+        let mut door = Door {
+            rules: BTreeMap::new(),
+            policies: enforced.iter().map(|policy| policy.name.clone()).collect(),
+            id: enforced.iter().any(|policy| tells_doors_apart(policy)).then(|| id.clone()),
+            has_reader: !entries.is_empty(),
+            pin: if is_pin_required { Times::ALWAYS } else { Times::NEVER },
+            two_people: Times::NEVER,
+            unlocked,
+            first_person_in: unlock.and_then(|unlock| unlock.first_person_in.clone()),
+        };
+        for rule in rules {
+            let times = self.rule(&mut numbers.table, state, rule, &site);
+            door.rules.insert(numbers.of_rule(&rule.name), (times, rule.deny));
+        }
+        door
+    }
+
+    /// When `rules::decide` allows it. `person` and `id` are examples of the holder and of the door.
+    pub fn right(
+        &mut self,
+        numbers: &mut Numbers,
+        state: &State,
+        (holder, person): (&Holder, &str),
+        (door, id): (&Door, &DeviceId),
+    ) -> Times {
+        let Numbers { table, rule_names, .. } = numbers;
+        let (mut allowed, mut denied) = (Times::NEVER, Times::NEVER);
+        for number in &holder.rules {
+            let Some((mut times, is_denial)) = door.rules.get(number).copied() else { continue };
+            if is_denial {
+                denied = table.either(denied, times);
+                continue;
+            }
+            for policy in door.policies.iter().filter_map(|name| state.policies.get(name)) {
+                if let Some((rule, person)) = state.access_rule(&rule_names[*number]).zip(state.people.get(person)) {
+                    let objected = self.objections.times(table, state, policy, (rule, person, id));
+                    times = table.without(times, objected);
+                }
+            }
+            allowed = table.either(allowed, times);
+        }
+        let allowed = table.without(allowed, denied);
+        table.both(allowed, holder.employed)
+    }
+
+    fn rule(&mut self, table: &mut Table, state: &State, rule: &AccessRule, site: &SiteId) -> Times {
+        let scheduled = rule.schedule.as_ref().map_or(Times::ALWAYS, |name| self.schedule(table, state, name, site, rule.deny));
+        if rule.valid_from.is_none() && rule.valid_until.is_none() {
+            return scheduled;
+        }
+        let zone = local_time::of_site(state, site).rules;
+        let instant = |wall: WallTime| if [i64::MIN, i64::MAX].contains(&wall.0) { Timestamp(wall.0) } else { zone.first_instant(wall) };
+        let validity = rule.validity();
+        let valid = table.during(instant(validity.start)..instant(validity.end));
+        table.both(scheduled, valid)
+    }
+
+    fn schedule(&mut self, table: &mut Table, state: &State, name: &Arc<str>, site: &SiteId, is_restriction: bool) -> Times {
+        *self.schedules.entry((name.clone(), site.clone(), is_restriction)).or_insert_with(|| {
+            let hours = Hours::find(state, name, site);
+            let until_next = |wall| hours?.until_next_boundary_ms(wall);
+            let is_on = |_, wall| rules::is_scheduled(state, name, site, is_restriction, wall);
+            table.sample(&local_time::of_site(state, site).rules, until_next, is_on)
+        })
+    }
+}
