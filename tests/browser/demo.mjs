@@ -9,6 +9,17 @@ import { chromium } from "playwright-core";
 // `SPALLA` names another program than that of the last build.
 export const PROGRAM = process.env.SPALLA ?? new URL("../../target/debug/spalla", import.meta.url).pathname;
 // Without a graphics card, the animation of an alarm takes the processor from the gateways.
+// Sends each form as if its effects on access had been confirmed, unless the test sets `window.showsEffects` to read them.
+export function confirmEffects(context) {
+  return context.addInitScript(() =>
+    addEventListener("submit", ({ target: form, defaultPrevented }) => {
+      const isPlain = form.getAttribute("method") === "post" && !form.getAttribute("enctype");
+      if (!isPlain || defaultPrevented || globalThis.showsEffects || form.querySelector("[name=effects_confirmed]")) return;
+      form.append(Object.assign(document.createElement("input"), { type: "hidden", name: "effects_confirmed", value: "yes" }));
+    }),
+  );
+}
+
 export const BROWSER = { viewport: { width: 1280, height: 860 }, locale: "en-GB", reducedMotion: "reduce" };
 const START_TIME_MAX = 240_000;
 
@@ -58,6 +69,7 @@ export class Demo {
   // A browser without a login. `page.problems` collects errors of scripts and violations of the content policy.
   async page(options = {}) {
     const context = await this.browser.newContext({ ...BROWSER, ...options });
+    await confirmEffects(context);
     const page = await context.newPage();
     page.problems = [];
     page.on("pageerror", (error) => page.problems.push(error.message));

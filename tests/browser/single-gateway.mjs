@@ -6,7 +6,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { BROWSER, Demo, PROGRAM, until } from "./demo.mjs";
+import { BROWSER, confirmEffects, Demo, PROGRAM, until } from "./demo.mjs";
 import { freePorts } from "./ports.mjs";
 
 export class Gateway {
@@ -51,6 +51,7 @@ export class Gateway {
   // A browser without a login.
   async page(options = {}) {
     const context = await this.browser.newContext({ ...BROWSER, baseURL: this.address, ...options });
+    await confirmEffects(context);
     return context.newPage();
   }
 

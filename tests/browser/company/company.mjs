@@ -7,7 +7,7 @@ import { appendFileSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { BROWSER, Demo, PROGRAM, until } from "../demo.mjs";
+import { BROWSER, confirmEffects, Demo, PROGRAM, until } from "../demo.mjs";
 import { freePorts } from "../ports.mjs";
 import { screenshot } from "../screenshot.mjs";
 import { Device } from "./devices.mjs";
@@ -148,6 +148,7 @@ export class Company {
   // A browser of its own, without a login. `page.open` uses the gateway of `site`.
   async page(site, options = {}) {
     const context = await this.browser.newContext({ ...BROWSER, ...options });
+    await confirmEffects(context);
     const page = await context.newPage();
     page.on("pageerror", (error) => this.problems.push(error.message));
     page.on("console", (message) => message.text().includes("Content Security Policy") && this.problems.push(message.text()));

@@ -30,7 +30,7 @@ pub async fn ask(client: Client, request: Request, next: Next) -> Response {
     let (mut parts, body) = request.into_parts();
     let Ok(body) = axum::body::to_bytes(body, FORM_LEN_MAX).await else { return StatusCode::PAYLOAD_TOO_LARGE.into_response() };
     let mut fields: Vec<(String, String)> = form_urlencoded::parse(&body).into_owned().collect();
-    if fields.pop_if(|(name, _)| name == CONFIRMED).is_some() {
+    if fields.extract_if(.., |(name, _)| name == CONFIRMED).count() > 0 {
         let body = form_urlencoded::Serializer::new(String::new()).extend_pairs(&fields).finish();
         parts.headers.remove(header::CONTENT_LENGTH);
         return next.run(Request::from_parts(parts, Body::from(body))).await;

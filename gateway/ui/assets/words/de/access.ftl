@@ -57,7 +57,6 @@ access-retimed = { $count ->
    *[other] { $count } Personen erhalten andere Zeiten
 }
 access-no-change = Niemand erhält oder verliert eine Tür.
-access-unlock-retimed = Diese Türen wären zu anderen Zeiten für alle entriegelt:
 access-unlock-count = { $count ->
     [one] entriegelt 1 Tür
    *[other] entriegelt { $count } Türen
@@ -67,7 +66,6 @@ access-row-gains = Erhält:
 access-row-loses = Verliert:
 access-row-retimed = Andere Zeiten:
 access-approvers = Die Änderung gilt erst nach Zustimmung von: { $who }
-access-preview-rules-only = Dies zeigt nur Regeln. Eine Richtlinie oder eine Sperre kann eine Tür dennoch geschlossen halten, und ein Ausweis kann sie dennoch öffnen.
 access-not-saved = Noch ist nichts gespeichert.
 access-delete-rule = Die Personen verlieren diese Türen sofort, sofern keine andere Regel sie erlaubt.
 access-delete-denial = Andere Regeln und Ausweise öffnen diese Türen dann wieder für die Personen.

@@ -57,7 +57,6 @@ access-retimed = { $count ->
    *[other] { $count } people get other times
 }
 access-no-change = No one gains or loses a door.
-access-unlock-retimed = These doors would be unlocked for everybody at other times:
 access-unlock-count = { $count ->
     [one] unlocks 1 door
    *[other] unlocks { $count } doors
@@ -67,7 +66,6 @@ access-row-gains = Gains:
 access-row-loses = Loses:
 access-row-retimed = Other times:
 access-approvers = The change takes effect after an approval by: { $who }
-access-preview-rules-only = This shows rules only. A policy or a block can still keep a door closed, and a pass can still open it.
 access-not-saved = Nothing is saved yet.
 access-delete-rule = Its people lose these doors at once, unless another rule allows them.
 access-delete-denial = Other rules and passes then open these doors again for its people.
