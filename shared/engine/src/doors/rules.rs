@@ -6,10 +6,10 @@
 //! ```
 //! A decision reads only the rules of the person. It knows nothing of badges, blocks, door modes and the grants of flows.
 
+pub mod ended;
 pub mod equipment;
 pub mod members;
 pub mod policies;
-pub mod preview;
 pub mod unmatched;
 pub mod unserved;
 pub(crate) mod view;

@@ -186,7 +186,7 @@ impl Past {
         }
         self.people_evaluated_from.insert(id.clone(), self.at);
         let holder = numbers.holder(state, state.people.get(id), |badge| blocks::find(state, None, Some(badge)).is_some());
-        let right = self.timeline.right(numbers, state, (&holder, id.as_str()), (door, &self.id));
+        let right = self.timeline.right(numbers, state, (&holder, id.as_str()), (&*door, &self.id));
         let right = numbers.table.both(right, times);
         if right == Times::NEVER {
             return;
@@ -217,6 +217,7 @@ fn basis(state: &State, id: &DeviceId) -> Vec<Resource> {
     let (site, door, at_door) = (id.site(), state.device(id), rules_at(state, id));
     let mut schedules: BTreeSet<&Arc<str>> = at_door.iter().filter_map(|rule| rule.schedule.as_ref()).collect();
     schedules.extend(door.and_then(|door| door.unlock.as_ref()).map(|unlock| &unlock.schedule));
+    schedules.extend(door.into_iter().flat_map(|door| door.demands.schedules()));
     let mut all: Vec<Resource> = at_door.iter().map(|rule| AccessRule::clone(rule).into()).collect();
     all.extend(door.into_iter().chain(readers_of(state, id)).cloned().map(Resource::from));
     all.extend(schedules.into_iter().filter_map(|name| state.schedule(name)).cloned().map(Resource::from));

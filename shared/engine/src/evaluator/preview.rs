@@ -181,7 +181,7 @@ impl<'a> Comparison<'a> {
                 if let Some(door) = &device.opens {
                     parts.entry(door).or_default()[side].1.push(device);
                 }
-                if device.unlock.is_some() {
+                if device.unlock.is_some() || !device.demands.is_empty() {
                     parts.entry(&device.id).or_default();
                 }
             }

@@ -45,7 +45,7 @@ const HOSPITAL: &str = "
 ";
 
 /// Each is a declaration, or `delete` with a kind and a name. The effects of all show within two days.
-const CHANGES: [&str; 21] = [
+const CHANGES: [&str; 24] = [
     "{ kind: person, id: nina, department: Office, cards: [ '20001' ] }",
     "{ kind: person, id: nina, cards: [ '20001' ], active: false }",
     "{ kind: person, id: nina, cards: [] }",
@@ -57,6 +57,9 @@ const CHANGES: [&str; 21] = [
     "{ kind: badge, holder: tom, card: '20003', valid_until: '2026-11-24T00:00:00Z' }",
     "{ kind: area, name: care, doors: [ hq/pharmacy ] }",
     "{ kind: device, id: hq/ward-reader, profile: reader, opens: hq/ward, requires_pin: true }",
+    "{ kind: device, id: hq/pharmacy, profile: door, demands: { card_and_pin: { schedule: days } } }",
+    "{ kind: person, id: tom, attributes: { shift: night } }\n{ kind: access-rule, name: nights, attributes: { shift: [ night ] }, areas: [ care ] }",
+    "{ kind: person, id: paul, cards: [ '20002' ], access_groups: [] }",
     "{ kind: schedule, name: days, hours: [ { days: [ mon, tue ], from: '19:00', until: '07:00' } ] }",
     "{ kind: holiday-calendar, name: days, holidays: [ { date: '11-24' } ] }",
     "{ kind: site, name: hq, time_zone: America/Phoenix }",

@@ -16,7 +16,7 @@ use crate::people::last_day;
 use crate::state::State;
 use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::resource::policy::PolicyMode;
-use spalla_shared::resource::{AccessRule, BadgeKind, BadgeState, Device, Direction, Person};
+use spalla_shared::resource::{AccessRule, BadgeKind, BadgeState, DemandTimes, Device, Direction, Person};
 use spalla_shared::time::Timestamp;
 use spalla_shared::time_zone::WallTime;
 use std::collections::BTreeMap;
@@ -141,13 +141,18 @@ impl Timeline {
         let unlock = device.and_then(|device| device.unlock.as_ref());
         let unlocked = unlock.map_or(Times::NEVER, |unlock| self.schedule(&mut numbers.table, state, &unlock.schedule, &site, false));
         let is_pin_required = !entries.is_empty() && entries.iter().all(|reader| reader.requires_pin);
+        let [pin, two_people] = device.map_or([None; 2], |device| device.demands.each()).map(|demand| match demand {
+            None => Times::NEVER,
+            Some(DemandTimes { schedule: None }) => Times::ALWAYS,
+            Some(DemandTimes { schedule: Some(name) }) => self.schedule(&mut numbers.table, state, name, &site, true),
+        });
         let mut door = Door {
             rules: BTreeMap::new(),
             policies: enforced.iter().map(|policy| policy.name.clone()).collect(),
             id: enforced.iter().any(|policy| tells_doors_apart(policy)).then(|| id.clone()),
             has_reader: !entries.is_empty(),
-            pin: if is_pin_required { Times::ALWAYS } else { Times::NEVER },
-            two_people: Times::NEVER,
+            pin: if is_pin_required { Times::ALWAYS } else { pin },
+            two_people,
             unlocked,
             first_person_in: unlock.and_then(|unlock| unlock.first_person_in.clone()),
         };

@@ -29,7 +29,7 @@ use spalla_engine::declare::export::differing;
 use spalla_engine::declare::missing_names::DeclaredNames;
 use spalla_engine::declare::policy_impact;
 use spalla_engine::declare::validation::{self, Deployment};
-use spalla_engine::doors::rules::{equipment, preview, unserved};
+use spalla_engine::doors::rules::{ended, equipment, unserved};
 use spalla_engine::state::pending_change::Change;
 use spalla_engine::state::provenance::{Departure, Source, departures};
 use spalla_engine::{Command, evaluator, version_order};
@@ -164,7 +164,7 @@ impl Request {
         let findings = findings
             .chain(crate::api::registers::running_entries(app, &plans))
             .chain(spalla_engine::doors::rules::unmatched::findings(state, &resources))
-            .chain(preview::ended_rules(state, &resources))
+            .chain(ended::find_rules(state, &resources))
             .chain(equipment::removed_keys(state, &resources))
             .chain(unserved::find_rules(state, &resources));
         let findings = findings.chain(sites::unknown(state, &resources, resources.iter().filter_map(Device::of).map(|device| &device.id)));

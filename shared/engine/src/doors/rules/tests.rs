@@ -1,4 +1,4 @@
-use super::{Decision, decide, is_member, policies, preview};
+use super::{Decision, decide, ended, is_member, policies};
 use crate::command::{ChangeCommand, Checked, WorkItemAction};
 use crate::core::schedules::{is_on, next_change};
 use crate::declare::change_control::required_approvals;
@@ -428,6 +428,6 @@ fn a_rule_that_has_ended_is_reported_and_one_for_the_end_of_a_night_shift_is_acc
     mesh.state.clock = time(MONDAY);
     for (until, expected) in [("2026-11-22", 1), ("2026-11-23", 0)] {
         let rule = read(&format!("{{ kind: access-rule, name: r, everybody: true, areas: [ entrance ], valid_until: '{until}' }}"));
-        assert_eq!(preview::ended_rules(&mesh.state, &rule).len(), expected, "{until}");
+        assert_eq!(ended::find_rules(&mesh.state, &rule).len(), expected, "{until}");
     }
 }

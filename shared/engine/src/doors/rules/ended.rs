@@ -1,4 +1,4 @@
-//! Warns of declared rules that admit no one. What a change does to people is in `evaluator::preview`.
+//! Warns of declared rules that have ended.
 
 use super::view::View;
 use crate::state::State;
@@ -7,7 +7,7 @@ use spalla_shared::resource::Resource;
 use std::collections::BTreeSet;
 
 /// The rules among `resources` whose last day is over at each of their doors. One line each.
-pub fn ended_rules(state: &State, resources: &[Resource]) -> Vec<String> {
+pub fn find_rules(state: &State, resources: &[Resource]) -> Vec<String> {
     let rules = resources.iter().filter_map(|resource| if let Resource::AccessRule(rule) = resource { Some(rule) } else { None });
     let limited: Vec<_> = rules.filter_map(|rule| Some((rule, rule.valid_until.as_ref()?))).collect();
     if limited.is_empty() {
