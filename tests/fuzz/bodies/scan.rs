@@ -4,7 +4,7 @@ use spalla_desk::{document, printer};
 
 /// Reading always returns. What is kept of a document is short, and its name matches itself and no longer one.
 pub fn run(data: &[u8]) {
-    assert!(printer::zpl::check_status(data).is_ok() || data.contains(&b'1'));
+    assert!(printer::zpl_status::Status::read(data) == printer::zpl_status::Status::Unknown || data.contains(&3));
     let text = String::from_utf8_lossy(data);
     let Ok(read) = document::read(&text, "2027-03-01".parse().expect("a date")) else { return };
     assert!(read.number_end.len() <= 4 && read.country.len() <= 3);

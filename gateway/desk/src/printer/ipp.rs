@@ -1,10 +1,10 @@
 //! Printers and print servers that speak IPP (RFC 8011).
 //!
 //! ```text
-//! Get-Printer-Attributes -> PDF or PWG raster -> Print-Job (again while it is refused as busy) -> Get-Job-Attributes until it has ended
+//! Get-Printer-Attributes -> PDF or PWG raster -> Print-Job (again while busy) -> Get-Job-Attributes until it has ended, else Cancel-Job
 //! ```
 
-use super::job::{self, CONNECT_TIMEOUT, PrintError, Printed, SEND_TIMEOUT};
+use super::job::{self, BUSY_WAIT_MAX, CONNECT_TIMEOUT, POLL_INTERVAL, PrintError, Printed, RESULT_WAIT_MAX, SEND_TIMEOUT};
 use super::{pdf, pwg_raster};
 use crate::badge::{Badge, Label};
 use ipp::attribute::{IppAttribute, IppAttributes};
@@ -17,12 +17,15 @@ use reqwest::{Client, ClientBuilder, Url, redirect};
 use std::error::Error;
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
-use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// For a busy printer, and again for the end of the job.
-const WAIT_MAX: Duration = Duration::from_secs(20);
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// The printer has not taken the request, and may do so later.
+const TEMPORARY: [StatusCode; 3] =
+    [StatusCode::ServerErrorBusy, StatusCode::ServerErrorServiceUnavailable, StatusCode::ServerErrorTemporaryError];
+/// After this time, a print server cancels the job by itself, also if the gateway has stopped.
+const EXPIRY_S: i32 = 60;
+/// Jobs among which a lost one is looked for.
+const JOBS_MAX: i32 = 50;
 /// Bytes. Only a few attributes are requested, and this also bounds how deeply they can be nested.
 const RESPONSE_LEN_MAX: usize = 8 * 1024;
 const RESOLUTIONS: RangeInclusive<i32> = 150..=600;
@@ -33,6 +36,10 @@ const JOB_ABORTED: i32 = 8;
 const JOB_COMPLETED: i32 = 9;
 const PDF: &str = "application/pdf";
 const RASTER: &str = "image/pwg-raster";
+const JOB_ID: &str = "job-id";
+const JOB_STATE: &str = "job-state";
+const JOB_REASONS: &str = "job-state-reasons";
+const CAN_EXPIRE: &str = "job-cancel-after-supported";
 const STATE: &str = "printer-state";
 const REASONS: &str = "printer-state-reasons";
 const FORMATS: &str = "document-format-supported";
@@ -48,7 +55,7 @@ pub async fn print(client: ClientBuilder, uri: &Url, addresses: &[SocketAddr], b
     let description = printer.describe().await?;
     check_ready(&description)?;
     let (format, document) = document(&description, badge, label).await?;
-    match number(&printer.submit(format, &document, label).await?, "job-id") {
+    match printer.submit(format, &document, options(&description, label)).await? {
         Some(job) => printer.follow(job).await,
         None => Ok(Printed::Sent),
     }
@@ -66,56 +73,96 @@ struct Response {
 
 impl Printer<'_> {
     async fn describe(&self) -> Result<Response, PrintError> {
-        let wanted = IppValue::Array([STATE, REASONS, FORMATS, RASTER_TYPES, RASTER_RESOLUTIONS].map(keyword).into());
-        match self.send(self.request(Operation::GetPrinterAttributes, [("requested-attributes", wanted)])?, &[]).await {
+        let wanted = IppValue::Array([STATE, REASONS, FORMATS, RASTER_TYPES, RASTER_RESOLUTIONS, CAN_EXPIRE].map(keyword).into());
+        let request = self.request(Operation::GetPrinterAttributes, [("requested-attributes", wanted)])?;
+        match self.send_while_busy(&request, &[]).await {
             Err(PrintError::Interrupted) => Err(PrintError::Unreachable("it does not respond with IPP".into())),
             response => accepted(response?),
         }
     }
 
-    async fn submit(&self, format: &str, document: &[u8], label: Label) -> Result<Response, PrintError> {
-        let (until, mut names_size) = (Instant::now() + WAIT_MAX, true);
+    /// Returns the id of the job, if the printer has one for it.
+    async fn submit(&self, format: &str, document: &[u8], mut options: Vec<IppAttribute>) -> Result<Option<i32>, PrintError> {
+        // Printers list their jobs for everybody, so the name is not the visitor's.
+        let job_name = format!("Badge {}", jiff::Timestamp::now().as_microsecond());
         loop {
-            // Printers list their jobs for everybody, so the name is not the visitor's.
-            let about = [("job-name", name("Badge")), ("document-format", IppValue::MimeMediaType(BoundedString::new_truncated(format)))];
+            let about = [("job-name", name(&job_name)), ("document-format", IppValue::MimeMediaType(BoundedString::new_truncated(format)))];
             let mut request = self.request(Operation::PrintJob, about)?;
-            if names_size {
-                let [x, y] = [label.width_mm, label.length_mm].map(|mm| IppValue::Integer((mm * 100.0).round() as i32));
-                let media = collection([("media-size", collection([("x-dimension", x), ("y-dimension", y)]))]);
-                request.attributes_mut().add(DelimiterTag::JobAttributes, attribute("media-col", media));
+            for option in &options {
+                request.attributes_mut().add(DelimiterTag::JobAttributes, option.clone());
             }
-            let response = self.send(request, document).await?;
-            match response.status {
+            let response = match self.send_while_busy(&request, document).await {
+                Err(PrintError::Interrupted) => return self.find(&job_name).await.map(Some).ok_or(PrintError::Interrupted),
+                response => response?,
+            };
+            match (number(&response, JOB_ID), response.status) {
+                (Some(job), _) => return Ok(Some(job)),
                 // The printer then takes the paper that it has.
-                StatusCode::ClientErrorAttributesOrValuesNotSupported if names_size && number(&response, "job-id").is_none() => {
-                    names_size = false
-                }
-                StatusCode::ServerErrorBusy if Instant::now() < until => sleep(POLL_INTERVAL).await,
-                StatusCode::ServerErrorBusy => return Err(PrintError::Busy),
-                _ if number(&response, "job-id").is_some() => return Ok(response),
-                _ => return accepted(response),
+                (None, StatusCode::ClientErrorAttributesOrValuesNotSupported) if !options.is_empty() => options.clear(),
+                (None, _) => return accepted(response).map(|_| None),
             }
         }
     }
 
+    /// The unfinished job whose response was lost.
+    async fn find(&self, job_name: &str) -> Option<i32> {
+        let wanted = IppValue::Array([JOB_ID, "job-name"].map(keyword).into());
+        let filter = [("limit", IppValue::Integer(JOBS_MAX)), ("my-jobs", IppValue::Boolean(true)), ("requested-attributes", wanted)];
+        let jobs = self.send(&self.request(Operation::GetJobs, filter).ok()?, &[]).await.ok()?;
+        let job = jobs.attributes.groups().iter().find(|job| job.get("job-name").is_some_and(|own| own.value().to_string() == job_name))?;
+        job.get(JOB_ID)?.value().as_integer().copied()
+    }
+
     async fn follow(&self, job: i32) -> Result<Printed, PrintError> {
-        let until = Instant::now() + WAIT_MAX;
-        let id = ("job-id", IppValue::Integer(job));
+        let until = Instant::now() + RESULT_WAIT_MAX;
         while Instant::now() < until {
             sleep(POLL_INTERVAL).await;
-            let request = self.request(Operation::GetJobAttributes, [id.clone(), ("requested-attributes", keyword("job-state"))])?;
-            match self.send(request, &[]).await.map(|response| number(&response, "job-state")) {
-                Ok(Some(JOB_COMPLETED)) => return Ok(Printed::Confirmed),
-                Ok(Some(JOB_CANCELED | JOB_ABORTED)) => return Err(PrintError::Refused("it has ended without a badge".into())),
-                // The printer keeps no record of the job.
-                Ok(None) => return Ok(Printed::Sent),
-                Ok(Some(_)) | Err(_) => {}
+            if let Some(result) = self.result(job).await {
+                return result;
             }
         }
-        // A stopped printer would print a working pass when the visitor is gone.
-        let Ok(Err(problem)) = self.describe().await.map(|description| check_ready(&description)) else { return Ok(Printed::Sent) };
-        let cancelled = self.send(self.request(Operation::CancelJob, [id])?, &[]).await.and_then(accepted);
-        if cancelled.is_ok() { Err(problem) } else { Ok(Printed::Sent) }
+        let (cancel, until) = (self.request(Operation::CancelJob, [(JOB_ID, IppValue::Integer(job))])?, Instant::now() + SEND_TIMEOUT);
+        while self.send(&cancel, &[]).await.and_then(accepted).is_err() {
+            // A job that has just ended cannot be cancelled.
+            if let Some(result) = self.result(job).await {
+                return result;
+            }
+            if Instant::now() >= until {
+                return Err(PrintError::NotWithdrawn);
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+        check_ready(&self.describe().await?)?;
+        // A print server whose printer is off reports nothing else.
+        Err(PrintError::Unreachable("it has not finished the badge in time, so the job was cancelled".into()))
+    }
+
+    /// `None`: the job may still be waiting.
+    async fn result(&self, job: i32) -> Option<Result<Printed, PrintError>> {
+        let wanted = IppValue::Array([JOB_STATE, JOB_REASONS].map(keyword).into());
+        let request =
+            self.request(Operation::GetJobAttributes, [(JOB_ID, IppValue::Integer(job)), ("requested-attributes", wanted)]).ok()?;
+        let response = self.send(&request, &[]).await.ok()?;
+        let has = |wanted: &str| values(&response, JOB_REASONS).any(|reason| reason.to_string() == wanted);
+        match (number(&response, JOB_STATE), response.status) {
+            // A server has passed it on to a printer that reports nothing.
+            (Some(JOB_COMPLETED), _) if has("queued-in-device") => Some(Ok(Printed::Sent)),
+            (Some(JOB_COMPLETED), _) if !has("job-completed-with-errors") => Some(Ok(Printed::Confirmed)),
+            (Some(JOB_COMPLETED | JOB_CANCELED | JOB_ABORTED), _) => Some(Err(PrintError::Refused("it has ended without a badge".into()))),
+            // The printer keeps no record of a job that has ended.
+            (None, StatusCode::ClientErrorNotFound | StatusCode::ClientErrorGone) => Some(Ok(Printed::Sent)),
+            _ => None,
+        }
+    }
+
+    async fn send_while_busy(&self, request: &Request, document: &[u8]) -> Result<Response, PrintError> {
+        let until = Instant::now() + BUSY_WAIT_MAX;
+        loop {
+            match self.send(request, document).await {
+                Err(PrintError::Busy) if Instant::now() < until => sleep(POLL_INTERVAL).await,
+                result => return result,
+            }
+        }
     }
 
     fn request<const N: usize>(&self, operation: Operation, attributes: [(&str, IppValue); N]) -> Result<Request, PrintError> {
@@ -127,13 +174,14 @@ impl Printer<'_> {
         Ok(request)
     }
 
-    async fn send(&self, request: Request, document: &[u8]) -> Result<Response, PrintError> {
+    async fn send(&self, request: &Request, document: &[u8]) -> Result<Response, PrintError> {
         let post = self.client.post(self.uri.as_str().replacen("ipp", "http", 1)).header(CONTENT_TYPE, "application/ipp");
         let sent = post.body([&request.to_bytes()[..], document].concat()).send();
         let mut response = sent.await.map_err(|error| if error.is_connect() { unreachable(&error) } else { PrintError::Interrupted })?;
         match response.status().as_u16() {
             200 => {}
             426 => return Err(PrintError::Refused("it requires an address with ipps://".into())),
+            429 | 503 => return Err(PrintError::Busy),
             500.. => return Err(PrintError::Interrupted),
             _ => return Err(PrintError::Refused(format!("HTTP status {}", response.status()))),
         }
@@ -145,8 +193,16 @@ impl Printer<'_> {
             }
         }
         let (header, attributes, _) = IppParser::new(std::io::Cursor::new(body)).parse_parts().map_err(|_| PrintError::Interrupted)?;
-        Ok(Response { status: header.status_code(), attributes })
+        let response = Response { status: header.status_code(), attributes };
+        if TEMPORARY.contains(&response.status) && number(&response, JOB_ID).is_none() { Err(PrintError::Busy) } else { Ok(response) }
     }
+}
+
+fn options(printer: &Response, label: Label) -> Vec<IppAttribute> {
+    let [x, y] = [label.width_mm, label.length_mm].map(|mm| IppValue::Integer((mm * 100.0).round() as i32));
+    let media = collection([("media-size", collection([("x-dimension", x), ("y-dimension", y)]))]);
+    let expiry = values(printer, CAN_EXPIRE).next().map(|_| attribute("job-cancel-after", IppValue::Integer(EXPIRY_S)));
+    [attribute("media-col", media)].into_iter().chain(expiry).collect()
 }
 
 /// The media type and the file.
@@ -182,8 +238,11 @@ fn check_ready(printer: &Response) -> Result<(), PrintError> {
 }
 
 fn accepted(response: Response) -> Result<Response, PrintError> {
-    let status = response.status;
-    if status.is_success() { Ok(response) } else { Err(PrintError::Refused(status.to_string())) }
+    match response.status {
+        status if status.is_success() => Ok(response),
+        StatusCode::ServerErrorDeviceError | StatusCode::ServerErrorNotAcceptingJobs => Err(PrintError::Stopped),
+        status => Err(PrintError::Refused(status.to_string())),
+    }
 }
 
 fn values<'a>(response: &'a Response, key: &'static str) -> impl Iterator<Item = &'a IppValue> {

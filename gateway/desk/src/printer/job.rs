@@ -6,6 +6,10 @@ use std::time::Duration;
 pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(4);
 /// For one request, or for writing a label.
 pub(super) const SEND_TIMEOUT: Duration = Duration::from_secs(10);
+pub(super) const BUSY_WAIT_MAX: Duration = Duration::from_secs(20);
+/// A job that has not ended by then is withdrawn: it would print a working pass when the visitor is gone.
+pub(super) const RESULT_WAIT_MAX: Duration = Duration::from_secs(30);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Printed {
@@ -33,6 +37,8 @@ pub enum PrintError {
     TooSmall,
     #[error("the connection was lost, and the badge may have been printed")]
     Interrupted,
+    #[error("the printer has not finished the badge, and cannot be made to delete it; delete the job there")]
+    NotWithdrawn,
 }
 
 impl PrintError {
@@ -46,6 +52,7 @@ impl PrintError {
             Self::Format => "format",
             Self::TooSmall => "too-small",
             Self::Interrupted => "interrupted",
+            Self::NotWithdrawn => "not-withdrawn",
         }
     }
 }

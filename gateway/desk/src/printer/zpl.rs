@@ -1,65 +1,118 @@
-//! Label printers that read ZPL II from a TCP connection. They confirm no job.
+//! Label printers that read ZPL II from a TCP connection. They confirm no job, and keep one that they cannot print.
+//!
+//! ```text
+//! status until idle -> label -> status until idle, otherwise ~JA
+//! ```
 
-use super::job::{self, CONNECT_TIMEOUT, PrintError, Printed, SEND_TIMEOUT};
+use super::job::{self, BUSY_WAIT_MAX, CONNECT_TIMEOUT, POLL_INTERVAL, PrintError, Printed, RESULT_WAIT_MAX, SEND_TIMEOUT};
+use super::zpl_status::{QUERY, Status};
 use crate::badge::{Badge, Bitmap, Label};
+use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
-use tokio::time::timeout;
+use tokio::time::{Instant, sleep, timeout};
 
 /// Some printers and print servers never report a status, and some do not close the connection.
 const REPLY_WAIT: Duration = Duration::from_secs(1);
-const STATUS_LEN_MAX: u64 = 512;
+const STATUS_LEN_MAX: u64 = 1_024;
 /// Bytes of one graphic field, as `^GF` allows.
 const FIELD_LEN_MAX: usize = 99_999;
-const STX: u8 = 2;
-const ETX: u8 = 3;
+/// Deletes all jobs. A badge is sent only to an idle printer, so these are no earlier ones of others.
+const CANCEL_ALL: &[u8] = b"~JA\r\n";
 
 pub async fn print(addresses: &[SocketAddr], badge: Badge, label: Label) -> Result<Printed, PrintError> {
     let job = job::render(badge, label, encode).await?;
-    let unreachable = |error: std::io::Error| PrintError::Unreachable(error.to_string());
-    let connected = timeout(CONNECT_TIMEOUT, TcpStream::connect(addresses)).await;
-    let mut stream = connected.map_err(|late| unreachable(late.into()))?.map_err(unreachable)?;
-    // A printer that is stopped would keep the job, and print a working pass when the visitor is gone.
-    let mut status = Vec::new();
-    timeout(REPLY_WAIT, read_status(&mut stream, &mut status)).await.unwrap_or(Ok(())).map_err(unreachable)?;
-    check_status(&status)?;
-    let send = async {
-        stream.write_all(&job).await?;
-        stream.shutdown().await
-    };
-    timeout(SEND_TIMEOUT, send).await.ok().and_then(Result::ok).ok_or(PrintError::Interrupted)?;
-    // Closing with unread bytes resets the connection, which can discard the end of the job.
-    match timeout(REPLY_WAIT, stream.take(STATUS_LEN_MAX).read_to_end(&mut status)).await {
-        Ok(Err(_)) => Err(PrintError::Interrupted),
-        Ok(Ok(_)) | Err(_) => Ok(Printed::Sent),
+    let mut printer = Printer { addresses, stream: None };
+    let reports_status = printer.await_idle().await?;
+    let sent = printer.write(&job).await;
+    if !reports_status {
+        return sent.and(printer.close().await).map(|()| Printed::Sent).map_err(|_| PrintError::Interrupted);
     }
+    let result = if sent.is_ok() { printer.follow().await } else { Err(PrintError::Interrupted) };
+    if result.is_err() {
+        printer.write(CANCEL_ALL).await.map_err(|_| PrintError::NotWithdrawn)?;
+    }
+    drop(printer.close().await);
+    result
 }
 
-/// Reads the reply to `~HS`: three lists between STX and ETX. Anything else reports no problem.
-pub fn check_status(reply: &[u8]) -> Result<(), PrintError> {
-    let is_set = |list: usize, field: usize| {
-        let list = reply.split(|byte| *byte == STX).nth(list).unwrap_or_default();
-        list.split(|byte| *byte == b',').nth(field).is_some_and(|flag| flag == b"1")
-    };
-    let (paper_out, paused, head_up, ribbon_out, uses_ribbon) = (is_set(1, 1), is_set(1, 2), is_set(2, 2), is_set(2, 3), is_set(2, 4));
-    match () {
-        () if paper_out || ribbon_out && uses_ribbon => Err(PrintError::Empty),
-        () if paused || head_up => Err(PrintError::Stopped),
-        () => Ok(()),
-    }
+struct Printer<'a> {
+    addresses: &'a [SocketAddr],
+    stream: Option<TcpStream>,
 }
 
-async fn read_status(stream: &mut TcpStream, status: &mut Vec<u8>) -> std::io::Result<()> {
-    stream.write_all(b"~HS\r\n").await?;
-    let mut reply = stream.take(STATUS_LEN_MAX);
-    while status.iter().filter(|byte| **byte == ETX).count() < 3 {
-        if reply.read_buf(status).await? == 0 {
-            return Err(std::io::Error::other("it has closed the connection, or does not speak ZPL"));
+impl Printer<'_> {
+    /// Returns whether the printer reports its status.
+    async fn await_idle(&mut self) -> Result<bool, PrintError> {
+        let (until, mut has_reported) = (Instant::now() + BUSY_WAIT_MAX, false);
+        loop {
+            match self.status().await {
+                Ok(Status::Idle) => return Ok(true),
+                Ok(Status::Unknown) if !has_reported => return Ok(false),
+                Ok(Status::Incomplete) => return Err(PrintError::Stopped),
+                Ok(Status::Failed(error)) => return Err(error),
+                Err(error) if !has_reported => return Err(PrintError::Unreachable(error.to_string())),
+                _ if Instant::now() >= until => return Err(PrintError::Busy),
+                _ => has_reported = true,
+            }
+            sleep(POLL_INTERVAL).await;
         }
     }
-    Ok(())
+
+    async fn follow(&mut self) -> Result<Printed, PrintError> {
+        let until = Instant::now() + RESULT_WAIT_MAX;
+        loop {
+            sleep(POLL_INTERVAL).await;
+            match self.status().await {
+                Ok(Status::Idle) => return Ok(Printed::Sent),
+                Ok(Status::Failed(error)) => return Err(error),
+                _ if Instant::now() < until => {}
+                Ok(Status::HasJobs | Status::Incomplete) => return Err(PrintError::Stopped),
+                Ok(Status::Unknown) | Err(_) => return Err(PrintError::Interrupted),
+            }
+        }
+    }
+
+    async fn status(&mut self) -> io::Result<Status> {
+        self.write(QUERY).await?;
+        let mut stream = self.stream.take().ok_or(io::ErrorKind::NotConnected)?.take(STATUS_LEN_MAX);
+        let (mut reply, until) = (Vec::new(), Instant::now() + SEND_TIMEOUT);
+        while matches!(Status::read(&reply), Status::Unknown | Status::Incomplete) && Instant::now() < until {
+            let Ok(read) = timeout(REPLY_WAIT, stream.read_buf(&mut reply)).await else { break };
+            if read? == 0 {
+                return Err(io::Error::other("it has closed the connection, or does not speak ZPL"));
+            }
+        }
+        self.stream = Some(stream.into_inner());
+        Ok(Status::read(&reply))
+    }
+
+    /// Connects if there is no connection, or the printer has closed it.
+    async fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
+        let mut stream = match self.stream.take().filter(is_open) {
+            Some(stream) => stream,
+            None => timeout(CONNECT_TIMEOUT, TcpStream::connect(self.addresses)).await??,
+        };
+        stream.set_nodelay(true)?;
+        timeout(SEND_TIMEOUT, stream.write_all(bytes)).await??;
+        self.stream = Some(stream);
+        Ok(())
+    }
+
+    /// Closing with unread bytes resets the connection, which can discard what was written last.
+    async fn close(self) -> io::Result<()> {
+        let Some(mut stream) = self.stream else { return Ok(()) };
+        stream.shutdown().await?;
+        timeout(REPLY_WAIT, stream.take(STATUS_LEN_MAX).read_to_end(&mut Vec::new())).await.unwrap_or(Ok(0)).map(drop)
+    }
+}
+
+/// Also discards replies to earlier queries.
+fn is_open(stream: &TcpStream) -> bool {
+    let mut reads = std::iter::repeat_with(|| stream.try_read(&mut [0; STATUS_LEN_MAX as usize])).take(4);
+    matches!(reads.find(|read| !matches!(read, Ok(1..))), Some(Err(error)) if error.kind() == io::ErrorKind::WouldBlock)
 }
 
 fn encode(page: &Bitmap) -> Vec<u8> {

@@ -7,7 +7,7 @@
 
 use super::guest_view::{pass_view, system_codes};
 use super::photos::Photos;
-use super::printers::{JOB_TIME_MAX, Printers, can_print};
+use super::printers::{Printers, can_print};
 use super::reception::Reception;
 use super::register::Register;
 use crate::effects::Connections;
@@ -29,7 +29,7 @@ use spalla_shared::time::Timestamp;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::time::{Instant, timeout, timeout_at};
+use tokio::time::{Instant, timeout};
 
 /// Between two looks at the visits: at least the first, and without a change of the log the second.
 const PAUSE: Duration = Duration::from_millis(250);
@@ -37,7 +37,9 @@ const IDLE_PAUSE: Duration = Duration::from_secs(3);
 /// A later badge would lie in the printer when the visitor has gone on. Long enough for a group at a slow printer.
 const START_TIME_MAX_MS: u64 = 5 * 60 * 1000;
 /// After this time, the gateway that took a job has stopped.
-const RESULT_TIME_MAX_MS: u64 = JOB_TIME_MAX.as_secs() * 1000 + 30_000;
+const RESULT_TIME_MAX_MS: u64 = 120_000;
+/// No further label of a job begins after this time.
+const LABELS_TIME_MAX: Duration = Duration::from_secs(60);
 /// For the codes of other systems; part of `RESULT_TIME_MAX_MS`.
 const CODE_WAIT_MAX: Duration = Duration::from_secs(10);
 const CODE_PAUSE: Duration = Duration::from_secs(1);
@@ -167,9 +169,9 @@ impl PrintJobs {
         for (doors, picture) in others.iter().flatten() {
             labels.push(Badge { doors: format!("{only_for} {doors}"), code_picture: Some(picture.clone()), ..badge.clone() });
         }
-        let (end, mut printed) = (Instant::now() + JOB_TIME_MAX, Printed::Sent);
+        let (end, mut printed) = (Instant::now() + LABELS_TIME_MAX, Printed::Sent);
         for label in labels {
-            let result = timeout_at(end, self.printers.print(&printer, label)).await.unwrap_or(Err(PrintError::Interrupted));
+            let result = if Instant::now() < end { self.printers.print(&printer, label).await } else { Err(PrintError::Busy) };
             printed = result.map_err(|error| {
                 tracing::warn!(printer = name, %error, "cannot print a badge");
                 error.as_str()

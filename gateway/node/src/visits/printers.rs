@@ -13,10 +13,7 @@ use spalla_shared::id::SiteId;
 use spalla_shared::outside_text::unmark;
 use spalla_shared::resource::Printer;
 use spalla_systems::http::HttpClient;
-use std::time::Duration;
 
-/// A job ends within this time, whatever the printer does.
-pub(super) const JOB_TIME_MAX: Duration = Duration::from_secs(90);
 /// The code of a test badge is as long as a signed pass, so that it shows whether one fits.
 const TEST_CODE_REPEATS: usize = 20;
 
@@ -63,11 +60,8 @@ impl Printers {
         (Badge { heading, organisation, name, company, host, period, logo, doors: exceptions, ..Badge::default() }, only_for)
     }
 
+    /// Ends by itself. A job that is dropped may stay in the printer.
     pub(super) async fn print(&self, printer: &Printer, badge: Badge) -> Result<Printed, PrintError> {
-        tokio::time::timeout(JOB_TIME_MAX, Box::pin(self.send(printer, badge))).await.unwrap_or(Err(PrintError::Interrupted))
-    }
-
-    async fn send(&self, printer: &Printer, badge: Badge) -> Result<Printed, PrintError> {
         let mut url = Url::parse(&printer.address).map_err(|error| PrintError::Unreachable(error.to_string()))?;
         let (port, dpi) = if url.scheme() == "zpl" { (9100, 203) } else { (631, 300) };
         let port = url.port().unwrap_or(port);
@@ -76,7 +70,7 @@ impl Printers {
         let addresses = addresses.map_err(|problem| PrintError::Unreachable(problem.detail.as_deref().unwrap_or_default().into()))?;
         let label = Label { width_mm: printer.width_mm, length_mm: printer.length_mm, dpi: printer.dpi.unwrap_or(dpi) };
         let client = match (url.scheme(), &printer.certificate_sha256) {
-            ("zpl", _) => return zpl::print(&addresses, badge, label).await,
+            ("zpl", _) => return Box::pin(zpl::print(&addresses, badge, label)).await,
             ("ipp", _) => reqwest::Client::builder().tls_certs_only([]),
             (_, Some(pin)) => {
                 let pinned = self.http.pinned_builder(pin.replace([':', ' '], "").to_ascii_lowercase());
@@ -84,6 +78,6 @@ impl Printers {
             }
             _ => reqwest::Client::builder(),
         };
-        ipp::print(client, &url, &addresses, badge, label).await
+        Box::pin(ipp::print(client, &url, &addresses, badge, label)).await
     }
 }

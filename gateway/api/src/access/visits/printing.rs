@@ -42,7 +42,8 @@ pub struct PrinterChoice {
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct PrintResult {
-    /// `printed`, or `sent` if the printer confirms nothing. Otherwise unreachable, empty, stopped, busy, refused, format, too-small or interrupted.
+    /// `printed`, or `sent` if the printer confirms nothing. Otherwise unreachable, empty, stopped, busy, refused, format, too-small, interrupted
+    /// or not-withdrawn.
     pub outcome: String,
     /// Why it has failed.
     pub problem: Option<String>,

@@ -61,6 +61,7 @@ print-refused = Der Drucker hat das Schild abgelehnt oder abgebrochen.
 print-format = Der Drucker liest weder PDF noch PWG-Raster. Schließen Sie ihn über einen CUPS-Server an.
 print-too-small = Der QR-Code passt nicht auf das Etikett. Verwenden Sie größere Etiketten oder kurze QR-Codes.
 print-interrupted = Der Druck wurde unterbrochen. Sehen Sie nach, ob das Schild herausgekommen ist, bevor Sie noch einmal drucken.
+print-not-withdrawn = Das Schild wartet noch im Drucker oder seinem Server und ließ sich nicht löschen. Löschen Sie den Auftrag dort: Er würde einen gültigen Ausweis drucken.
 print-too-late = Das Schild konnte nicht innerhalb von fünf Minuten gedruckt werden. Drucken Sie noch einmal.
 print-no-printer = Das Gebäude hat diesen Drucker nicht mehr.
 print-no-font = Das Schild wurde nicht gedruckt, weil das Gateway keine Schriftart für diesen Namen hat. Ergänzen Sie die lateinische Schreibweise in Klammern oder lassen Sie eine Schriftart installieren, und drucken Sie erneut.

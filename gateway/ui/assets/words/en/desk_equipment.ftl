@@ -61,6 +61,7 @@ print-refused = The printer has refused or cancelled the badge.
 print-format = The printer reads neither PDF nor PWG raster. Connect it through a CUPS server.
 print-too-small = The QR code does not fit on the label. Use larger labels, or short QR codes.
 print-interrupted = Printing was interrupted. See whether the badge has come out before you print again.
+print-not-withdrawn = The badge is still waiting in the printer or its server, and could not be deleted. Delete the job there: it would print a working pass.
 print-too-late = The badge could not be printed within five minutes. Print again.
 print-no-printer = The building no longer has this printer.
 print-no-font = The badge was not printed, because the gateway has no font for this name. Add its Latin spelling in brackets, or have a font installed, and print again.
