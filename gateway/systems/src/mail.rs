@@ -10,8 +10,11 @@ mod letter;
 mod mailing;
 mod queue;
 mod queue_file;
+mod reasons;
 mod smtp;
 mod transport;
+#[cfg(test)]
+mod troubles;
 mod web_service;
 
 pub use failure::{NotSent, is_refusal};

@@ -4,8 +4,8 @@ use super::{Call, HttpClient, assertions, header_name, header_value, parse_url, 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use parking_lot::Mutex;
+use reqwest::Client;
 use reqwest::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderValue};
-use reqwest::{Client, StatusCode};
 use sha2::{Digest, Sha256};
 use spalla_shared::flow::oauth2::{ClientAuthentication, Encoding, Grant, OAuth2};
 use spalla_shared::problem::Problem;
@@ -24,6 +24,8 @@ const EXPIRY_MARGIN: Duration = Duration::from_secs(10);
 const LIFETIME_DEFAULT: Duration = Duration::from_secs(3_600);
 /// The longest lifetime that is believed.
 const LIFETIME_MAX: Duration = Duration::from_secs(24 * 3_600);
+/// Of RFC 6749, and of Google. Servers send them with status 400 too.
+const TEMPORARY_CODES: [&str; 3] = ["temporarily_unavailable", "server_error", "internal_failure"];
 
 #[derive(Clone, Default)]
 pub(super) struct AccessTokens(Arc<Mutex<Clients>>);
@@ -131,7 +133,7 @@ pub(super) async fn request(http: &HttpClient, transport: Option<Client>, client
         let code = response.get("error").and_then(Value::as_str).filter(|code| code.len() <= 64).unwrap_or("no access token");
         let detail = format!("the authorization server {server} responded with {status}: {}", code.escape_default());
         // The server may be back soon.
-        let is_temporary = status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS;
+        let is_temporary = status.is_server_error() || matches!(status.as_u16(), 408 | 429) || TEMPORARY_CODES.contains(&code);
         let (kind, code) = if is_temporary { ("communication", 503) } else { ("authentication", 401) };
         return Err(Problem::standard(kind, code, detail));
     };

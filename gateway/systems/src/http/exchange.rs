@@ -7,11 +7,13 @@ use super::{
     Call, HttpClient, QUOTED_LEN_MAX, System, UNKNOWN_OUTCOME, configuration_problem, header_name, header_value, headers_to_value,
     parse_content, parse_url, read_body, root_cause, timeout_problem,
 };
+use crate::secrets::SecretFolder;
 use bytes::Bytes;
 use reqwest::header::{CONTENT_TYPE, COOKIE, HeaderMap, HeaderValue, RETRY_AFTER, SET_COOKIE};
 use reqwest::{Method, Response};
 use serde::{Deserialize, Serialize};
 use spalla_shared::connector::{Answer, Body, Failure, Meaning, OutgoingRequest, RESPONSE_LEN_MAX};
+use spalla_shared::flow::plan::Authentication;
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 use tokio::time::{Instant, timeout_at};
@@ -131,6 +133,22 @@ impl HttpClient {
                 _ => return Ok(ResponseStream { status, content_type: content_type(response.headers()), response: Some(response) }),
             }
         }
+    }
+
+    /// For a service without a connector, whose errors the caller reads. `body`: its type, and its text.
+    pub(crate) async fn post_as(
+        &self,
+        login: &Authentication<Value>,
+        url: &str,
+        (content_type, body): (&'static str, String),
+        until: Instant,
+    ) -> Result<Exchange, ExchangeError> {
+        let url = parse_url(url).map_err(ExchangeError::of)?;
+        let credentials = Credentials::new(login, &url, &SecretFolder::default(), self, until).await.map_err(ExchangeError::of)?;
+        let headers = HeaderMap::from_iter([(CONTENT_TYPE, HeaderValue::from_static(content_type))]);
+        let mut call = Call { is_repeatable: false, credentials: Some(credentials), ..Call::repeatable_post(url, headers, body) };
+        let response = self.send_authenticated(&mut call, until).await.map_err(ExchangeError::of)?;
+        call.read(response, until).await
     }
 
     async fn start(

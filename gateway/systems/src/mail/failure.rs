@@ -1,6 +1,7 @@
 //! Why a server has not accepted a message, and what follows from it.
 
 use spalla_shared::problem::Problem;
+use std::time::Duration;
 
 /// Status of a problem after which another attempt may succeed.
 pub(super) const TEMPORARY: i64 = 503;
@@ -27,6 +28,8 @@ pub(super) struct Failure {
     pub may_be_about_recipient: bool,
     /// The server works, and has asked for a later attempt: greylisting, a full mailbox, a rate limit.
     pub is_deferral: bool,
+    /// The pause that it has asked for.
+    pub pause: Duration,
 }
 
 impl Failure {
@@ -55,7 +58,7 @@ impl Failure {
 
 impl From<Problem> for Failure {
     fn from(problem: Problem) -> Self {
-        Self { problem, may_be_about_recipient: false, is_deferral: false }
+        Self { problem, may_be_about_recipient: false, is_deferral: false, pause: Duration::ZERO }
     }
 }
 

@@ -14,6 +14,8 @@ use tokio::time::Instant;
 pub(super) const AGE_MAX: Duration = Duration::from_secs(30 * 60);
 const DELAY_MIN: Duration = Duration::from_secs(5);
 const DELAY_MAX: Duration = Duration::from_secs(120);
+/// Of a pause that the server asks for.
+const PAUSE_MAX: Duration = Duration::from_secs(10 * 60);
 const LEN_MAX: usize = 1_000;
 const PER_RECIPIENT_MAX: usize = 20;
 
@@ -95,11 +97,12 @@ impl Queue {
             }
             return;
         };
+        let pause = failure.pause.clamp(DELAY_MIN, PAUSE_MAX);
         line.delay = (line.delay * 2).min(DELAY_MAX);
-        (line.due, line.answer) = (now + line.delay, failure.detail().into());
+        (line.due, line.answer) = (now + line.delay.max(pause), failure.detail().into());
         // The others would get the same answer, and prolong a rate limit.
         if !failure.may_be_about_recipient {
-            self.recipients.values_mut().for_each(|other| other.due = other.due.max(now + DELAY_MIN));
+            self.recipients.values_mut().for_each(|other| other.due = other.due.max(now + pause));
         }
     }
 
@@ -147,6 +150,15 @@ mod tests {
         }
         assert_eq!(accepted, ["b 395", "c 395"]);
         assert_eq!((attempts["gone"], attempts["full"], queue.len, queue.waiting().len()), (1, 18, 0, 0));
+    }
+
+    #[test]
+    fn a_pause_that_the_server_asks_for_holds_for_all_recipients() {
+        let (mut queue, start) = (Queue::default(), Instant::now());
+        assert!(add(&mut queue, "ida", "a", start) && add(&mut queue, "jon", "b", start));
+        let limited = Failure { pause: Duration::from_secs(90), ..Failure::temporary("429") };
+        queue.record(&"ida@example.com".parse().unwrap(), Some(&limited), start);
+        assert_eq!([89, 90].map(|second| queue.due(start + Duration::from_secs(second)).is_some()), [false, true]);
     }
 
     #[test]

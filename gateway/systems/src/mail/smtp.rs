@@ -1,6 +1,7 @@
 //! Hands a message to an SMTP server.
 
 use super::failure::{Failure, configuration};
+use super::reasons::{self, Limited};
 use lettre::address::Envelope;
 use lettre::transport::smtp::authentication::Credentials;
 use lettre::transport::smtp::client::{Certificate, Tls, TlsParameters};
@@ -86,6 +87,11 @@ fn failure(error: &Error) -> Failure {
     // The client refuses an address outside of ASCII by itself if the server does not support those.
     let is_foreign = error.is_client() && cause.contains("non-ascii");
     let is_reply = error.status().is_some_and(|code| !ABOUT_SESSION.contains(&u16::from(code)));
+    if let Some(limited) = reasons::of_smtp(&cause)
+        && error.is_permanent()
+    {
+        return Failure { may_be_about_recipient: limited == Limited::Recipient, is_deferral: true, ..Failure::temporary(&cause) };
+    }
     let failure = if error.is_permanent() || is_foreign { Failure::permanent(&cause) } else { Failure::temporary(&cause) };
     Failure { may_be_about_recipient: is_reply || is_foreign, is_deferral: error.is_transient(), ..failure }
 }

@@ -2,17 +2,15 @@
 //! server, and read the recipients from its headers.
 
 use super::failure::Failure;
-use crate::http::HttpClient;
-use crate::secrets::SecretFolder;
+use super::reasons;
+use crate::http::{Exchange, ExchangeError, HttpClient};
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD as BASE64, URL_SAFE as BASE64_URL};
 use lettre::Address;
-use spalla_engine::Outcome;
-use spalla_engine::state::effect::HttpRequest;
-use spalla_shared::flow::plan::{Authentication, AuthenticationScheme, Credentials, HttpOutput};
-use spalla_shared::problem::Problem;
+use spalla_shared::flow::plan::{Authentication, AuthenticationScheme, Credentials};
 use spalla_shared::resource::{MailProvider, MailServer};
 use spalla_shared::value::Value;
+use std::time::Duration;
 use tokio::time::Instant;
 
 /// Not `Debug`, so that the secret cannot be logged.
@@ -64,40 +62,44 @@ impl WebService {
             all => format!("Bcc: {}\r\n", all.iter().map(Address::to_string).collect::<Vec<_>>().join(",\r\n ")),
         };
         let message = [hidden.as_bytes(), message].concat();
-        let (content_type, body) = match self.is_google {
-            true => ("application/json", Value::object([("raw", Value::from(BASE64_URL.encode(message)))])),
-            false => ("text/plain", Value::from(BASE64.encode(message))),
+        let body = match self.is_google {
+            true => ("application/json", Value::object([("raw", Value::from(BASE64_URL.encode(message)))]).to_json()),
+            false => ("text/plain", BASE64.encode(message)),
         };
-        let request = HttpRequest {
-            method: "POST".into(),
-            uri: self.url.as_str().into(),
-            query: Vec::new(),
-            headers: vec![("content-type".into(), content_type.into())],
-            body: Some(body),
-            authentication: Some(Authentication {
-                scheme: AuthenticationScheme::OAuth2,
-                credentials: Credentials::Inline(self.client.clone()),
-            }),
-            output: HttpOutput::Raw,
-            redirect: false,
-            opens: false,
-        };
-        match self.http.run(&request, &format!("{:032x}", rand::random::<u128>()), &SecretFolder::default(), until).await {
-            Outcome::Done { .. } => Ok("accepted; a mailbox that refuses it later reports that to the sender".into()),
-            Outcome::Failed { problem } => Err(self.failure(&problem)),
-            _ => Err(Failure::temporary("the service did not confirm it")),
+        let login = Authentication { scheme: AuthenticationScheme::OAuth2, credentials: Credentials::Inline(self.client.clone()) };
+        match self.http.post_as(&login, &self.url, body, until).await {
+            Ok(exchange) if exchange.answer.is_success() => {
+                Ok("accepted; a mailbox that refuses it later reports that to the sender".into())
+            }
+            Ok(exchange) => Err(self.refusal(&exchange)),
+            Err(ExchangeError::Refused(problem)) => Err(self.permanent(problem.status, &[], problem.detail.as_deref().unwrap_or_default())),
+            Err(error) => Err(Failure::temporary(error.problem().detail.as_deref().unwrap_or_default())),
         }
     }
 
-    fn failure(&self, problem: &Problem) -> Failure {
-        let cause = problem.detail.as_deref().unwrap_or_default();
-        let remedy = match (problem.status, self.is_google) {
-            (408 | 429 | 500.., _) => return Failure { is_deferral: problem.status == 429, ..Failure::temporary(cause) },
+    fn refusal(&self, Exchange { answer, excerpt, retry_after_ms, .. }: &Exchange) -> Failure {
+        let (status, reasons) = (answer.status, reasons::in_response(&answer.body));
+        let said = if matches!(status, 401 | 403) { reasons.join(", ") } else { excerpt.clone() };
+        let cause = format!("the service responded with {status}: {said}");
+        let cause = cause.trim_end_matches([':', ' ']);
+        let is_deferral =
+            matches!(status, 423 | 429 | 509) || retry_after_ms.is_some() || reasons.iter().copied().any(reasons::asks_to_wait);
+        if is_deferral || matches!(status, 408 | 500..) {
+            return Failure { is_deferral, pause: Duration::from_millis(retry_after_ms.unwrap_or(0)), ..Failure::temporary(cause) };
+        }
+        self.permanent(status.into(), &reasons, cause)
+    }
+
+    fn permanent(&self, status: i64, reasons: &[&str], cause: &str) -> Failure {
+        let remedy = match (status, self.is_google) {
+            _ if reasons.contains(&"ErrorQuotaExceeded") => "the mailbox of the sender is full; delete its sent mail",
+            _ if reasons.contains(&"domainPolicy") => "an administrator of the domain must allow access to Gmail for this application",
+            _ if reasons.contains(&"failedPrecondition") => "the sender must be a user of the domain who has Gmail",
             (401, false) => "check the tenant and the application id, and that the client secret has not expired",
             (403, false) => "the application needs the permission Mail.Send for the mailbox of the sender",
             (404, false) => "the sender must be a mailbox of this tenant",
             (401, true) => "the sender must be a user of the domain, and the service account needs domain-wide delegation for gmail.send",
-            (403, true) => "enable the Gmail API in the project of the service account, and check its quota",
+            (403, true) => "enable the Gmail API in the project of the service account",
             _ => return Failure { may_be_about_recipient: true, ..Failure::permanent(cause) },
         };
         Failure::permanent(&format!("{cause}; {remedy}"))
