@@ -151,7 +151,7 @@ test("visits are moved, extended, cancelled and repeated, and each guest is info
   await company.staysClosed("pune/barrier", pass, helen);
 
   const series = await invite("Wes Lim", { from: inDays(2, "09:00"), until: inDays(2, "10:00"), every: "week", last_day: inDays(23, "").slice(0, 10) });
-  assert.equal(series.calendar.match(/BEGIN:VEVENT/g).length, 4);
+  assert.match(series.calendar, /METHOD:REQUEST[^]*RRULE:FREQ=WEEKLY/);
   await priya.open(`/visits?day=${inDays(9, "").slice(0, 10)}`);
   await priya.shows("Wes Lim");
   assert.equal(company.mailbox.all(addressOf("Wes Lim")).length, 1, "one message for the series");

@@ -10,7 +10,7 @@ use crate::auth::visit_link::VisitLink;
 use crate::auth::work_item_link::Question;
 use crate::provisioning::survey::Groups;
 use crate::provisioning::system_codes::SystemCodes;
-use crate::visits::{Method, Reception, calendar_file, emergency_at, guest_view, open_entries, system_codes, unconfirmed_doors};
+use crate::visits::{Meeting, Reception, emergency_at, guest_view, open_entries, system_codes, unconfirmed_doors};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use futures::StreamExt;
 use serde_json::json;
@@ -380,16 +380,20 @@ impl<'a> Message<'a> {
 
     fn letter(&self, recipient: &Recipient, mailer: Option<&Mailer>) -> Letter {
         let mail = self.draft(recipient);
-        let method = match self.about {
-            "cancellation" => Some(Method::Cancel),
-            "invitation" | "change" => Some(if self.series.len() > 1 { Method::Publish } else { Method::Request }),
-            _ => None,
-        };
-        let calendar = method.map(|method| {
-            let texts = (&*mail.calendar_summary, &*mail.calendar_description);
+        let calendar = REPEATED_BY_FLOW.contains(&self.about).then(|| {
             let organizer = mailer.and_then(|mailer| mailer.from().ok()).map(|from| from.email.to_string()).unwrap_or_default();
-            let file = calendar_file(method, &self.series, texts, &self.view.building, &organizer);
-            let media_type = format!("text/calendar; method={}; charset=utf-8", method.as_str());
+            let meeting = Meeting {
+                summary: &mail.calendar_summary,
+                description: &mail.calendar_description,
+                building: &self.view.building,
+                organizer: &organizer,
+            };
+            let (method, file) = if self.about == "cancellation" {
+                meeting.cancel(&self.series, &self.rest_of_series())
+            } else {
+                meeting.request(&self.series)
+            };
+            let media_type = format!("text/calendar; method={method}; charset=utf-8");
             Attachment { name: "visit.ics".into(), media_type, bytes: file.into_bytes() }
         });
         let codes = self.system_codes.iter().enumerate();
@@ -405,6 +409,18 @@ impl<'a> Message<'a> {
             attachments,
             occasion: Some(self.occasion(recipient)),
         }
+    }
+
+    /// The open visits of this visitor in the same series, except those that the message is about.
+    fn rest_of_series(&self) -> Vec<(InstanceId, Visit)> {
+        let Some(series) = self.visit.journey.as_ref().and_then(|journey| journey.series.as_ref()) else { return Vec::new() };
+        let state = self.context.group.state().read();
+        let is_rest = |(id, visit): &(&InstanceId, &Visit)| {
+            let is_of_series = visit.journey.as_ref().is_some_and(|journey| journey.series.as_ref() == Some(series));
+            let is_open = is_of_series && !visit.state.has_ended();
+            is_open && visit.visitor.email == self.visit.visitor.email && self.series.iter().all(|(meant, _)| meant != *id)
+        };
+        state.visits_by_id().filter(is_rest).map(|(id, visit)| (id.clone(), visit.clone())).collect()
     }
 
     fn occasion(&self, recipient: &Recipient) -> Occasion {

@@ -13,7 +13,7 @@ mod register;
 mod screening;
 mod watch_list;
 
-pub use calendar::{Method, calendar_file};
+pub use calendar::Meeting;
 pub use emergency::emergency_at;
 pub(crate) use guest_view::system_codes;
 pub use guest_view::{building_view, format_code, guest_view, parse_code, pass_view, unconfirmed_doors};

@@ -66,6 +66,9 @@ pub struct Journey {
     /// Of the fields of that kind.
     #[serde(default, skip_serializing_if = "Value::is_null")]
     pub values: Value,
+    /// Identifies the visit within its series for calendars, also after a move: the start of the series plus whole days of 24 hours.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub occurrence: Option<Timestamp>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
