@@ -19,6 +19,7 @@ ENDLESS = "the stream never ends"
 LEFT_OUT = {
     "gateway": {
         "checkConnection": "connects to the address of the connection",
+        "makeRecording": "connects to the address of the connection, and waits",
         "runFeed": "connects to the address of the connection",
         "confirmFeedDeletions": "runs the feed, which connects to the address of the connection",
         "showCameraStill": "connects to the address of the camera",

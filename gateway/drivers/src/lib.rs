@@ -21,18 +21,23 @@ pub mod modbus;
 pub mod multipart;
 pub mod onvif;
 pub mod osdp;
+pub mod redaction;
 mod reporter;
 mod reports;
+pub mod samples;
 mod secret;
 pub mod sia;
 #[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod troubles;
 pub mod zkteco;
 
 pub use commands::{Command, Delivery, Link, NotSent, Outgoing};
 pub use driver::Driver;
 pub use reports::{
-    Ack, Acknowledged, Answer, Code, ConnectionId, Decision, DeclaredDevice, Event, Gateway, Reading, Reception, Transmission, Trouble,
+    Ack, Acknowledged, Answer, Code, ConnectionId, Decision, DeclaredDevice, Event, Gateway, Reading, Reception, Sample, Transmission,
+    Trouble,
 };
 pub use secret::{DeviceSecret, Installation};
 

@@ -7,7 +7,7 @@
 //! ```
 
 use crate::assignment::Assigned;
-use crate::reports::{Ack, Acknowledged, Answer, Code, ConnectionId, Event, Gateway, Reading, Transmission, Trouble};
+use crate::reports::{Ack, Acknowledged, Answer, Code, ConnectionId, Event, Gateway, Reading, Sample, Transmission, Trouble};
 use parking_lot::Mutex;
 use spalla_shared::device::{AckStatus, Profile};
 use spalla_shared::id::DeviceId;
@@ -174,6 +174,10 @@ impl Reporter {
     pub fn ack(&self, command_id: &str, result: Result<(), String>) {
         let (status, detail) = result.map_or_else(|reason| (AckStatus::Failed, Value::from(reason)), |()| (AckStatus::Done, Value::Null));
         self.shared.gateway.ack(&self.id, Ack { of: Acknowledged::Id(command_id.into()), status, detail });
+    }
+
+    pub fn record(&self, sample: impl Fn() -> Sample) {
+        self.shared.gateway.record(&self.id, &sample);
     }
 
     fn check_task(&mut self) {

@@ -51,6 +51,9 @@ pub trait Gateway: Send + Sync + 'static {
     /// Shows installers why the device does not work, until the next call.
     fn problem(&self, device: &DeviceId, trouble: Option<Trouble>);
 
+    /// Offers what a device has sent. `sample` is called only while somebody records the device.
+    fn record(&self, _device: &DeviceId, _sample: &dyn Fn() -> Sample) {}
+
     /// The time of day that the gateways agree on.
     fn now(&self) -> Timestamp;
 
@@ -130,6 +133,20 @@ pub struct Trouble {
 impl Trouble {
     pub fn new(code: &'static str, text: impl Into<String>) -> Self {
         Self { code, text: text.into() }
+    }
+}
+
+/// What another party has sent, for a recording.
+#[derive(Clone, PartialEq)]
+pub struct Sample {
+    /// Which kind of message it is. Not redacted.
+    pub about: String,
+    pub content: Value,
+}
+
+impl Sample {
+    pub fn new(about: impl Into<String>, content: impl Into<Value>) -> Self {
+        Self { about: about.into(), content: content.into() }
     }
 }
 

@@ -30,6 +30,8 @@ mod open_alarms;
 mod plain_text;
 pub mod problem_list;
 mod provisioning;
+pub mod recorder;
+pub mod recording;
 mod reported_lockdowns;
 pub mod run;
 mod trace_export;

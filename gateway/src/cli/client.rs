@@ -211,7 +211,7 @@ fn unreadable(error: serde_json::Error) -> anyhow::Error {
 }
 
 /// A [`CliError`] with the code and the message, and with the further findings in a document.
-fn refusal(ApiError { code, message, details, .. }: ApiError) -> anyhow::Error {
+pub(super) fn refusal(ApiError { code, message, details, .. }: ApiError) -> anyhow::Error {
     let line = |one: &Value| format!("\n  line {}, column {}: {}", one["line"], one["column"], one["message"].as_str().unwrap_or_default());
     let findings: String = details.as_array().into_iter().flatten().skip(1).map(line).collect();
     CliError::new(code, message + &findings).into()

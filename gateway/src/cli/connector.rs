@@ -120,7 +120,7 @@ fn test(connector: &str, parameters: &[String], json: bool) -> Result<ExitCode> 
     Ok(if failed { ExitCode::from(1) } else { ExitCode::SUCCESS })
 }
 
-fn load(name: &str) -> Result<Vec<Connector>> {
+pub(super) fn load(name: &str) -> Result<Vec<Connector>> {
     if !Path::new(name).exists() && !name.contains(['/', '.']) {
         return library::connector(name).map(|connector| vec![connector.clone()]).ok_or_else(|| unknown(name));
     }

@@ -41,6 +41,7 @@ mod person_list;
 mod personal_data;
 mod policy;
 mod profile;
+mod recording;
 mod reference;
 #[cfg(feature = "cloud")]
 mod rollout;
@@ -190,6 +191,10 @@ enum Command {
     /// Test device profiles.
     #[command(subcommand)]
     Profile(profile::ProfileCommand),
+    /// Record what a device or another system sends, without secrets and personal data.
+    Record(recording::RecordArgs),
+    /// Read a recording again, without a gateway, and show what is read differently.
+    Replay(recording::ReplayArgs),
     /// Read and verify the audit trail.
     #[command(subcommand)]
     Audit(audit::AuditCommand),
@@ -308,6 +313,8 @@ fn run(cli: Cli) -> Result<ExitCode> {
         Command::Change(command) => with_gateway(&connection, async |client| change::run(client, command, json).await),
         Command::Policy(command) => with_gateway(&connection, async |client| policy::run(client, command, json).await),
         Command::Profile(command) => profile::run(command, json),
+        Command::Record(args) => with_gateway(&connection, async |client| recording::record(client, args, json).await),
+        Command::Replay(args) => on_deep_stack(move || recording::replay(&args, json)),
         Command::Audit(command) => audit::run(&connection, command, json),
         Command::History(command) => with_gateway(&connection, async |client| history::run(client, command, json).await),
         Command::Mesh(command) => mesh::run(&connection, command, json),

@@ -94,6 +94,29 @@ impl<'a> SequenceRun<'a> {
         format!("{}{step}", self.sequence.pointer.trim_start_matches('/'))
     }
 
+    /// Takes a recorded response at a [position](Self::position). Returns the result of the sequence, or else the fields that have changed.
+    pub fn replay_step(
+        connector: &'a CompiledConnector,
+        position: &str,
+        parameters: Value,
+        input: &Value,
+        answer: &Answer,
+    ) -> Result<Value, String> {
+        let zone = TimeZoneRules::default();
+        let start = |sequence| Self::new(connector, sequence, parameters.clone(), (EXAMPLE_NOW, &zone), input);
+        let at_step = |run: Self| (0..run.sequence.steps.len()).map(move |step| Self { step, items: Some(VecDeque::new()), ..run.clone() });
+        let found = connector.sequences.all().map(start).flat_map(at_step).find(|run| run.position() == position);
+        let mut run = found.ok_or_else(|| format!("the connector has no `{position}`"))?;
+        run.accept(answer).map_err(|failure| failure.to_string())?;
+        if run.step + 1 == run.sequence.steps.len()
+            && let Next::Done(result) = run.advance()?
+        {
+            return Ok(result);
+        }
+        run.fields.retain(|name, value| input.get(name) != Some(&*value));
+        Ok(run.input())
+    }
+
     fn check(&self, answer: &Answer, variables: &[(&'static str, Value)]) -> Result<(), StepFailure> {
         let refusal = self.connector.sequences.refusal.as_ref();
         let code = refusal.and_then(|refusal| evaluate("refusal", refusal, &answer.body, variables).ok()).filter(Value::is_truthy);
@@ -139,7 +162,8 @@ impl<'a> SequenceRun<'a> {
         Ok(Next::Done(result.transpose()?.unwrap_or_default()))
     }
 
-    fn input(&self) -> Value {
+    /// What the run knows so far.
+    pub fn input(&self) -> Value {
         Value::Object(Arc::new(self.fields.clone()))
     }
 }

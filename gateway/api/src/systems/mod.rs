@@ -4,6 +4,7 @@ pub mod channels;
 pub mod connections;
 pub mod connectors;
 pub mod mail;
+pub mod recordings;
 pub mod secrets;
 pub mod service_clients;
 pub mod webhooks;
@@ -13,6 +14,7 @@ pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[
     connections::ENDPOINTS,
     connectors::ENDPOINTS,
     mail::ENDPOINTS,
+    recordings::ENDPOINTS,
     secrets::ENDPOINTS,
     service_clients::ENDPOINTS,
     webhooks::ENDPOINTS,

@@ -56,7 +56,7 @@ fn errors(frame: &str) -> Option<(bool, u32)> {
 
 /// Which fields are not zero, in the list of `~HS` that has so many.
 fn flags<const N: usize>(frames: &[&str]) -> Option<[bool; N]> {
-    let is_set = |field: &str| field.contains(|digit| ('1'..='9').contains(&digit));
+    let is_set = |field: &str| field.contains(|digit: char| ('1'..='9').contains(&digit));
     frames.iter().find_map(|frame| frame.split(',').map(is_set).collect::<Vec<_>>().try_into().ok())
 }
 

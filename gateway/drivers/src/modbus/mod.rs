@@ -10,6 +10,15 @@ mod unit;
 
 pub(crate) use unit::Unit;
 
+use spalla_shared::device::wiring::Point;
+use spalla_shared::value::Value;
+
+/// The values in the data of the block that begins with the point `first`.
+pub(crate) fn read_sample(points: &[Point], first: &str, data: &[u8]) -> Option<Value> {
+    let block = blocks::plan(points).into_iter().find(|block| *block.points[0].name == *first)?;
+    Some(Value::object(block.points.iter().map(|point| (point.name.clone(), block.value(point, data).unwrap_or_default()))))
+}
+
 /// For fuzzing: reads the bytes as the response to a request that the first of them describe.
 pub fn read_anything(bytes: &[u8]) {
     use spalla_shared::device::driver_spec::Table;

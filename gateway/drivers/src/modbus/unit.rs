@@ -5,7 +5,7 @@ use super::frame::{Envelope, Query};
 use crate::assignment::Assigned;
 use crate::bus::{Line, Request, Station, no_answer};
 use crate::reporter::Reporter;
-use crate::{Code, Delivery, Gateway, NotSent, Trouble};
+use crate::{Code, Delivery, Gateway, NotSent, Sample, Trouble};
 use spalla_shared::device::driver_spec::Protocol;
 use spalla_shared::device::wiring::{BusPlace, Wiring, Write};
 use std::collections::BTreeMap;
@@ -22,6 +22,11 @@ const IDLE_CHARACTERS: usize = 4;
 const NO_ANSWER_BEHIND_CONVERTER: [u8; 2] = [0x0a, 0x0b];
 /// The device has accepted the request, and needs more time.
 const ACKNOWLEDGE: u8 = 5;
+/// The device has not taken the request, and asks for it again later.
+const BUSY: u8 = 6;
+const BUSY_PAUSE: Duration = Duration::from_millis(100);
+/// Beyond the interval of its polls. A device that is busy for longer is offline.
+const BUSY_TIME_MAX: Duration = Duration::from_secs(3);
 
 pub(crate) struct Unit {
     place: BusPlace,
@@ -82,6 +87,7 @@ impl Station for Unit {
         line.pause(self.idle_characters()).await;
         let asked_at = Instant::now();
         match self.ask(line, &query, None).await {
+            Some(Err(ACKNOWLEDGE | BUSY)) => self.postpone(index),
             Some(response) => self.receive(index, response, asked_at),
             None if self.is_silent() => self.fail(no_answer(&self.place)),
             None => {}
@@ -108,6 +114,9 @@ impl Station for Unit {
         }
         let response = self.ask(line, &query, Some(request.deadline)).await;
         self.polls.iter_mut().filter(|poll| poll.member == member).for_each(|poll| poll.due = poll.due.min(Instant::now()));
+        if response == Some(Err(BUSY)) {
+            return Delivery::NotSent(NotSent::Busy("the device reports that it is busy".into()));
+        }
         let Some(result) = response.filter(|result| *result != Err(ACKNOWLEDGE)) else { return Delivery::Uncertain };
         let result = result.map(drop).map_err(|code| format!("the device refused it with Modbus exception {code}"));
         self.members[member].reporter.ack(&request.id, result);
@@ -141,6 +150,15 @@ impl Unit {
         response
     }
 
+    fn postpone(&mut self, index: usize) {
+        let poll = &mut self.polls[index];
+        poll.due = Instant::now() + BUSY_PAUSE;
+        if poll.read_at.is_none_or(|at| at.elapsed() > poll.interval + BUSY_TIME_MAX) {
+            let text = format!("the device at {} keeps reporting that it is busy; check whether another program uses it", self.place);
+            self.members[poll.member].reporter.disconnect(Some(Trouble::new("no-answer", text)));
+        }
+    }
+
     fn receive(&mut self, index: usize, response: Result<Vec<u8>, u8>, asked_at: Instant) {
         let poll = &mut self.polls[index];
         let pause = if response.is_ok() { poll.interval } else { RETRY_DELAY };
@@ -159,6 +177,7 @@ impl Unit {
             }
         };
         reporter.connect();
+        reporter.record(|| Sample::new(&*block.points[0].name, hex::encode(&data)));
         for (code, is_on) in block.spare_bits(&data) {
             reporter.flag(Code::unknown(&code), is_on, since);
         }

@@ -4,7 +4,7 @@ use super::notifications::{self, Notification, lifetime, text};
 use super::soap::{Failure, Operation, Soap};
 use crate::assignment::Assigned;
 use crate::reporter::Reporter;
-use crate::reports::{Code, Gateway, Trouble};
+use crate::reports::{Code, Gateway, Sample, Trouble};
 use spalla_shared::device::driver_spec::DriverSpec;
 use spalla_shared::device::wiring::{OnvifWiring, Wiring};
 use spalla_shared::value::Value;
@@ -105,6 +105,7 @@ impl Camera<'_> {
             };
             self.has_pulled = true;
             self.reporter.connect();
+            self.reporter.record(|| Sample::new("PullMessagesResponse", response.clone()));
             notifications::read(&response).into_iter().for_each(|notification| self.receive(notification));
             for (name, sources) in &self.active {
                 self.reporter.reading(name, Value::Bool(!sources.is_empty()));

@@ -17,6 +17,7 @@ use spalla_shared::device::driver_spec::Protocol;
 use spalla_shared::id::DeviceId;
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::Device;
+use spalla_shared::value::Value;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::task::{AbortHandle, JoinSet};
@@ -56,6 +57,15 @@ impl Link for OnvifDriver {
     fn prepare<'a>(&'a self, device: &'a DeviceId, _: Command<'a>) -> Result<Box<dyn Outgoing + 'a>, Problem> {
         Err(Problem::spalla("refused", 409, format!("{device} only reports events, and takes no commands")))
     }
+}
+
+/// The topic of each notification, and its state.
+pub(crate) fn read_sample(response: &Value) -> Vec<(String, Value)> {
+    let with_state = |one: notifications::Notification| {
+        let state = Value::object([("on", one.is_on.map_or(Value::Null, Value::Bool)), ("initial", Value::Bool(one.is_initial))]);
+        (one.topic, state)
+    };
+    notifications::read(response).into_iter().map(with_state).collect()
 }
 
 /// For fuzzing: reads the bytes as any response of a camera.

@@ -137,6 +137,9 @@ impl Soap {
             response = self.post(operation, arguments).await?;
         }
         let (status, mut bytes) = (response.status(), Vec::new());
+        if matches!(status.as_u16(), 429 | 503) {
+            return Err(Failure::Unreachable(format!("it is busy (HTTP {})", status.as_u16())));
+        }
         while let Some(chunk) = response.chunk().await? {
             if bytes.len() + chunk.len() > RESPONSE_LEN_MAX {
                 return Err(Failure::Fault(format!("its response is larger than {RESPONSE_LEN_MAX} bytes")));

@@ -27,6 +27,8 @@ pub(super) struct Channel {
     /// Only this frame can be sent until it is answered. By its sequence number, the peripheral executes it at most once.
     pending: Option<Pending>,
     pub capabilities: Capabilities,
+    /// Code and data of the reply that was answered last, for whoever takes it.
+    pub reply: Vec<u8>,
 }
 
 struct Pending {
@@ -67,7 +69,14 @@ impl Channel {
         let first_mac = greeting.ask(block(ScsType::Scs13), cryptogram, &session.server_cryptogram()).await?;
         let first_mac = <[u8; 16]>::try_from(first_mac).map_err(|_| Refusal::WrongKey)?;
         let session = session.confirm_rmac_i(&first_mac).map_err(|_| Refusal::WrongKey)?;
-        Ok(Self { address, sequence: greeting.sequence, session, pending: None, capabilities: Capabilities::read(&listed) })
+        Ok(Self {
+            address,
+            sequence: greeting.sequence,
+            session,
+            pending: None,
+            capabilities: Capabilities::read(&listed),
+            reply: Vec::new(),
+        })
     }
 
     pub fn is_pending(&self) -> bool {
@@ -97,6 +106,7 @@ impl Channel {
                 let Ok(data) = unseal(&mut self.session, &packet, &frame) else { return Exchange::Lost };
                 let answered = Exchange::Answered(Reply::read(packet.code, &data), pending.code, pending.since);
                 (self.pending, self.sequence) = (None, self.sequence.next());
+                self.reply = [&[packet.code][..], &data].concat();
                 return answered;
             }
             Err(_) => pending.timeouts += 1,

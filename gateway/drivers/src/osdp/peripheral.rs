@@ -13,7 +13,7 @@ use super::pulse::Pulse;
 use crate::assignment::Assigned;
 use crate::bus::{Line, Request, Station, no_answer};
 use crate::reporter::Reporter;
-use crate::{Decision, Delivery, Gateway, NotSent, Trouble};
+use crate::{Decision, Delivery, Gateway, NotSent, Sample, Trouble};
 use ::osdp::secure::SCBK_D;
 use spalla_shared::device::CommandClass;
 use spalla_shared::device::driver_spec::Protocol;
@@ -242,6 +242,10 @@ impl Peripheral {
     fn receive(&mut self, reply: &Reply, code: u8, sent_at: Instant) {
         let Some(session) = &mut self.session else { return };
         let now = Instant::now();
+        let sent = std::mem::take(&mut session.channel.reply);
+        for member in &self.members {
+            member.reporter.record(|| Sample::new(format!("reply {}", hex::encode(sent.get(..1).unwrap_or_default())), hex::encode(&sent)));
+        }
         let is_first_empty = code == POLL && *reply == Reply::Ack && session.empty_at.replace(sent_at).is_none();
         if is_first_empty && session.channel.capabilities.has_readers {
             session.queries.insert(READER_STATUS);

@@ -18,6 +18,7 @@ use spalla_shared::device::driver_spec::Protocol;
 use spalla_shared::id::DeviceId;
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::Device;
+use spalla_shared::value::Value;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -66,6 +67,22 @@ impl Link for SiaDriver {
     fn prepare<'a>(&'a self, device: &'a DeviceId, _: Command<'a>) -> Result<Box<dyn Outgoing + 'a>, Problem> {
         Err(Problem::spalla("refused", 409, format!("{device} only reports events, and takes no commands")))
     }
+}
+
+/// Only the letters and digits stay on which the codes depend.
+pub(crate) fn redact_sample(format: &str, data: &str) -> String {
+    let (codes, mut kept) = (codes::read(format, data), data.chars().collect::<Vec<_>>());
+    for (at, letter) in data.chars().enumerate().filter(|(_, letter)| letter.is_alphanumeric()) {
+        kept[at] = 'x';
+        if codes::read(format, &kept.iter().collect::<String>()) != codes {
+            kept[at] = letter;
+        }
+    }
+    kept.into_iter().collect()
+}
+
+pub(crate) fn read_sample(format: &str, data: &str) -> Option<Vec<(String, Value)>> {
+    Some(codes::read(format, data)?.iter().map(|code| (code.listed_as(), code.data())).collect())
 }
 
 /// For fuzzing: reads the bytes as a stream, and as the message in a frame with a right checksum.

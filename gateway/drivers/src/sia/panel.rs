@@ -4,7 +4,7 @@ use super::codes::{self, Code};
 use super::frame::{Content, Frame};
 use crate::assignment::Assigned;
 use crate::reporter::Reporter;
-use crate::reports::{self, Answer, Event, Gateway, Transmission, Trouble};
+use crate::reports::{self, Answer, Event, Gateway, Sample, Transmission, Trouble};
 use parking_lot::Mutex;
 use sha1::{Digest, Sha1};
 use spalla_shared::device::wiring::{SiaWiring, Wiring};
@@ -85,6 +85,9 @@ impl Panels {
                 return Some(frame.refusal(panel.gateway.now()));
             }
         };
+        // The sender chooses the name of a format.
+        let format = ["SIA-DCS", "ADM-CID", "NULL"].into_iter().find(|known| *known == frame.kind).unwrap_or("other");
+        panel.gateway.record(&panel.device.id, &|| Sample::new(format, content.data.as_str()));
         let Some(codes) = codes::read(&frame.kind, &content.data) else {
             let trouble = Trouble::new("format", "the last message was not understood; set the panel to SIA-DCS or ADM-CID");
             panel.link.lock().reporter.set_trouble(Some(trouble));

@@ -7,8 +7,10 @@ mod controller;
 mod terminal;
 
 pub use controller::{Controller, Controllers, PushError, SCHEME};
+pub(crate) use terminal::read_sample;
 
 use crate::assignment::{Assignments, reap};
+use crate::redaction::{Keep, Redactor};
 use crate::{Command, Driver, Gateway, Link, Outgoing, Trouble};
 use async_trait::async_trait;
 use http_body_util::{BodyExt, Limited};
@@ -20,6 +22,7 @@ use spalla_shared::device::driver_spec::Protocol;
 use spalla_shared::id::DeviceId;
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::Device;
+use spalla_shared::value::Value;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -50,6 +53,7 @@ struct Callers {
 /// For fuzzing.
 pub fn read_anything(bytes: &[u8]) {
     terminal::read_anything(bytes);
+    Redactor::new(&Value::Null).text(&String::from_utf8_lossy(bytes), Keep::KnownWordsAndNumbers);
     controller::rows(&String::from_utf8_lossy(bytes));
 }
 

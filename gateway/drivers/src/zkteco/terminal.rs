@@ -2,7 +2,7 @@
 
 use crate::assignment::Assigned;
 use crate::reporter::Reporter;
-use crate::{Answer, Code, Event, Gateway, Transmission, Trouble};
+use crate::{Answer, Code, Event, Gateway, Sample, Transmission, Trouble};
 use parking_lot::Mutex;
 use sha1::{Digest, Sha1};
 use spalla_shared::device::wiring::Wiring;
@@ -88,6 +88,7 @@ impl Terminal {
         let (id, mut count, mut has_ignored) = (&self.device.id, 0, false);
         let clock = self.gateway.clock_of(id, self.gateway.now());
         for line in log.trim().lines() {
+            self.gateway.record(id, &|| Sample::new("ATTLOG", line));
             let event = read(line, &clock);
             (count, has_ignored) = (count + 1, event.is_none());
             let Some((status, event)) = event else { continue };
@@ -115,6 +116,13 @@ fn read<'a>(line: &'a str, clock: &DeviceClock) -> Option<(&'a str, Event)> {
     let status = fields.next().filter(|status| !status.is_empty()).unwrap_or("0");
     let (id, data) = (hex::encode(Sha1::digest(format!("{user} {shown}"))), Value::object([("user", Value::from(user))]));
     Some((status, Event { id: Some(id.into()), time: Some(time), historical: true, data }))
+}
+
+/// Reads a line as if it had arrived at once.
+pub(crate) fn read_sample(line: &str) -> Option<(String, Value)> {
+    let clock = DeviceClock::utc();
+    let received_at = clock.parse(line.split('\t').nth(1)?.trim())?;
+    read(line, &DeviceClock { received_at, ..clock }).map(|(status, event)| (status.into(), event.data))
 }
 
 /// For fuzzing: reads the bytes as a log that arrives at the start of 2026.

@@ -147,7 +147,9 @@ impl<'a> Reader<'a> {
             let Some(chunk) = chunk.map_err(|error| text_of(error.problem()))? else { break };
             for body in documents.read(&chunk)? {
                 let mut run = run.lock().clone();
-                let accepted = run.accept(&Answer { status: 200, headers: Value::Null, body }).map_err(|failure| failure.to_string());
+                let answer = Answer { status: 200, headers: Value::Null, body };
+                system.connections.recorder.record_step(&system.connection.name, &run, &answer);
+                let accepted = run.accept(&answer).map_err(|failure| failure.to_string());
                 match accepted.and_then(|()| run.advance()) {
                     Ok(Next::Done(part)) => session.report_events(items(&part, "events")).await?,
                     other => tracing::debug!(connection = %system.connection.name, problem = other.err(), "part of a stream skipped"),

@@ -71,6 +71,7 @@ impl System {
                 ExchangeError::Refused(problem) | ExchangeError::Unreachable(problem) => RecordError::Unreachable(text_of(&problem)),
                 ExchangeError::Lost(problem) | ExchangeError::Unusable(problem) => unclear(text_of(&problem)),
             })?;
+        self.connections.recorder.record_step(&self.connection.name, run, &exchange.answer);
         run.accept(&exchange.answer).inspect_err(|failure| self.log_failure(run, &failure.to_string())).map_err(|failure| match failure {
             StepFailure::NotTaken(text) => RecordError::Unreachable(text),
             StepFailure::Refused(text) => RecordError::Refused(text),

@@ -216,6 +216,10 @@ impl Gateway for Port {
         }
     }
 
+    fn record(&self, device: &DeviceId, sample: &dyn Fn() -> spalla_drivers::Sample) {
+        self.hub.watch.recorder.record(device.as_str(), sample);
+    }
+
     fn now(&self) -> Timestamp {
         self.hub.ingress.mesh.time_of_day().now
     }

@@ -2,6 +2,7 @@
 //!
 //! Costs nothing while there are no watchers. A slow watcher misses messages and receives their number; it never delays a device.
 
+use crate::recorder::Recorder;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
@@ -29,6 +30,7 @@ const PAGE_SIZE_MAX: usize = 512 * 1024;
 const LEASE: Duration = Duration::from_secs(5);
 
 pub struct MessageWatch {
+    pub recorder: Recorder,
     buffer: Mutex<Buffer>,
     /// Number of the next message, starting at 1.
     next: watch::Sender<u64>,
@@ -83,7 +85,7 @@ impl Drop for Watcher {
 
 impl Default for MessageWatch {
     fn default() -> Self {
-        Self { buffer: Mutex::default(), next: watch::Sender::new(1), watchers: AtomicUsize::new(0) }
+        Self { recorder: Recorder::default(), buffer: Mutex::default(), next: watch::Sender::new(1), watchers: AtomicUsize::new(0) }
     }
 }
 

@@ -4,6 +4,7 @@ mod channels;
 pub mod connections;
 pub mod connectors;
 pub mod mail;
+mod recordings;
 pub mod secrets;
 pub mod service_clients;
 pub mod webhooks;
@@ -15,6 +16,7 @@ pub fn routes() -> Routes {
         .merge(connections::routes())
         .merge(connectors::routes())
         .merge(mail::routes())
+        .merge(recordings::routes())
         .merge(secrets::routes())
         .merge(service_clients::routes())
         .merge(webhooks::routes())

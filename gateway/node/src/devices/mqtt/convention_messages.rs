@@ -12,7 +12,7 @@ use spalla_broker::hooks::Verdict;
 use spalla_broker::message::{Message, Qos};
 use spalla_broker::server::Broker;
 use spalla_consensus::GroupRef;
-use spalla_drivers::{Ack, Acknowledged, Answer, Code, Event, Reading, Reception};
+use spalla_drivers::{Ack, Acknowledged, Answer, Code, Event, Reading, Reception, Sample};
 use spalla_shared::device::codes::EXIT;
 use spalla_shared::device::convention::{Codec, DISCOVERY_PARAMETER, DeviceMessage, Proposal, RawMessage, birth_topic};
 use spalla_shared::device::{ADMITTED, PRESENTED, discovery};
@@ -85,6 +85,9 @@ impl MqttDriver {
         let mut verdict = HANDLED;
         let mut is_recognised = self.handle_announcement(codecs, message, watched.as_deref_mut());
         for codec in codecs.iter() {
+            if codec.id() == codecs.own.id() || codec.reads(&message.topic) {
+                self.gateway.record(codec.id(), &|| sample(&raw));
+            }
             let decoded = codec.decode_at(&raw, &Jinja, &self.gateway.clock_of(codec.id(), message.reception.at));
             // A problem can quote the message, which can contain a PIN or a token.
             let is_secret = !decoded.errors.is_empty() && codec.reads_event(&message.topic, PRESENTED);
@@ -248,6 +251,12 @@ pub(super) async fn publish_birth_messages(mesh: GroupRef, broker: Arc<Broker>) 
             return;
         }
     }
+}
+
+fn sample(message: &RawMessage<'_>) -> Sample {
+    let text = String::from_utf8_lossy(message.payload);
+    let json = Value::from_json(&text).ok().filter(|json| matches!(json, Value::Object(_) | Value::Array(_)));
+    Sample::new(message.topic, json.unwrap_or_else(|| Value::from(&*text)))
 }
 
 fn note_decoded(watched: &mut WatchedMessage, device: &DeviceId, decoded: &DeviceMessage) {

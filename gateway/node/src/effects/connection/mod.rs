@@ -11,11 +11,13 @@ mod check;
 mod controllers;
 mod gate;
 mod remote;
+mod sampling;
 
 pub use activity::Activity;
 pub use remote::{ConnectionService, MeshGateways, PREFIX, RemoteGateways, SendRequest};
 
 use crate::mesh::secrets::EnteredSecrets;
+use crate::recorder::Recorder;
 use gate::Gate;
 use parking_lot::Mutex;
 use spalla_api::stored_sentences::LOGIN_REFUSED;
@@ -43,6 +45,7 @@ const COMPILED_MAX: usize = 256;
 pub struct Connections {
     /// The controllers that may call this gateway.
     pub pushing: Controllers,
+    pub recorder: Arc<Recorder>,
     http: HttpClient,
     ldap: LdapClient,
     secrets: SecretFolder,
@@ -66,6 +69,7 @@ impl Connections {
     pub fn new(http: HttpClient, secrets: SecretFolder, site: SiteId, remote: Arc<dyn RemoteGateways>) -> Self {
         Self {
             pushing: Controllers::default(),
+            recorder: Arc::default(),
             http,
             ldap: LdapClient::default(),
             secrets,
