@@ -82,9 +82,7 @@ pub fn decide_for_all<'a>(state: &'a State, door: &DeviceId, at: Timestamp) -> V
 fn decide_among(state: &State, rules: Vec<&AccessRule>, person: &Person, door: &DeviceId, at: Timestamp) -> Decision {
     let site = door.site();
     let wall = local_time::of_site(state, &site).rules.to_wall(at);
-    let applies = |rule: &AccessRule| {
-        rule.validity().contains(&wall) && rule.schedule.as_ref().is_none_or(|name| is_scheduled(state, name, &site, rule.deny, wall))
-    };
+    let applies = |rule: &AccessRule| is_in_force(state, rule, &site, wall);
     if let Some(rule) = rules.iter().find(|rule| rule.deny && applies(rule)) {
         return Decision::Denied { rule: rule.name.clone() };
     }
@@ -99,6 +97,18 @@ fn decide_among(state: &State, rules: Vec<&AccessRule>, person: &Person, door: &
         }
     }
     unmet.or(outside).unwrap_or(Decision::NoRule)
+}
+
+/// The name of a rule that denies the door to the person, whether they are active or not.
+pub(crate) fn find_denial(state: &State, person: &Person, door: &DeviceId, at: Timestamp) -> Option<Arc<str>> {
+    let site = door.site();
+    let wall = local_time::of_site(state, &site).rules.to_wall(at);
+    let denies = |rule: &&AccessRule| rule.deny && covers(state, rule, door) && is_in_force(state, rule, &site, wall);
+    rules_of(state, person).find(denies).map(|rule| rule.name.clone())
+}
+
+fn is_in_force(state: &State, rule: &AccessRule, site: &SiteId, wall: WallTime) -> bool {
+    rule.validity().contains(&wall) && rule.schedule.as_ref().is_none_or(|name| is_scheduled(state, name, site, rule.deny, wall))
 }
 
 /// A restriction does not pause on holidays, nor while its schedule has not reached this building.

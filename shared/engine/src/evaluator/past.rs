@@ -4,7 +4,7 @@
 //! change for those whom it concerns. So it needs no old copy of the state, and reaches back as far as the audit trail has differences.
 
 use super::periods::{Operation, Periods, Times};
-use super::timeline::{Door, Numbers, Timeline};
+use super::timeline::{Door, Numbers, Timeline, unlock_schedule};
 use super::undo::{self, Step};
 use crate::doors::blocks;
 use crate::doors::rules::{self, policies};
@@ -216,11 +216,12 @@ fn readers_of<'a>(state: &'a State, id: &DeviceId) -> Vec<&'a Device> {
 fn basis(state: &State, id: &DeviceId) -> Vec<Resource> {
     let (site, door, at_door) = (id.site(), state.device(id), rules_at(state, id));
     let mut schedules: BTreeSet<&Arc<str>> = at_door.iter().filter_map(|rule| rule.schedule.as_ref()).collect();
-    schedules.extend(door.and_then(|door| door.unlock.as_ref()).map(|unlock| &unlock.schedule));
+
     schedules.extend(door.into_iter().flat_map(|door| door.demands.schedules()));
     let mut all: Vec<Resource> = at_door.iter().map(|rule| AccessRule::clone(rule).into()).collect();
     all.extend(door.into_iter().chain(readers_of(state, id)).cloned().map(Resource::from));
     all.extend(schedules.into_iter().filter_map(|name| state.schedule(name)).cloned().map(Resource::from));
+    all.extend(unlock_schedule(state, id).and_then(|unlock| state.schedule(&unlock.schedule)).cloned().map(Resource::from));
     all.extend(policies::at_door(state, PolicyMode::Enforce, id).cloned().map(Resource::from));
     all.extend(state.declared(&ResourceKey::new(ResourceKind::Site, site.as_str())));
     all.extend(state.holidays_at(&site).cloned().map(Resource::from));

@@ -9,7 +9,7 @@ use crate::fixture::event;
 use crate::record::RecordBody;
 use crate::state::block::{Block, BlockTarget};
 use crate::state::pending_change::Change;
-use crate::tests::harness::{Harness, START};
+use crate::tests::harness::{Harness, START, named as named_flow};
 use crate::{Entry, State};
 use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{Actor, DeviceId};
@@ -207,9 +207,7 @@ fn who_could_enter_is_who_would_have_been_admitted() {
             if at == changed_at {
                 make(&mut mesh, text);
             } else if at == blocked_at {
-                let (target, by) = (BlockTarget::Medium(BadgeKind::Card.id("20002")), Actor::system());
-                let block = Block { id: "b".into(), target, reason: "stolen".into(), by, at, site: "hq".into() };
-                mesh.apply(Command::Block(BlockCommand::Add { block })).reply.unwrap();
+                block(&mut mesh, BlockTarget::Medium(BadgeKind::Card.id("20002")));
             } else if at == end.plus(HOUR_MS) {
                 make(&mut mesh, "delete person paul");
                 make(&mut mesh, "{ kind: person, id: nina, active: false }");
@@ -246,6 +244,40 @@ fn the_history_of_a_door_has_each_change_with_an_effect_on_it_and_none_of_anothe
             assert!(listed == 0 || !others.contains(&text), "{door}: {text}");
         }
     }
+}
+
+/// A flow can name the holder of a pass in several ways. Case by case, the pass opens the ward only without the restriction.
+#[test]
+fn a_restriction_of_a_person_holds_for_a_pass_under_any_of_their_names() {
+    let flow = named_flow(
+        "pass",
+        "do: [ { issue: { call: credential.issue, with: { holder: '${ .holder }', kind: card, number: '20004', validUntil: '2026-11-30T00:00:00Z' } } }, \
+               { grant: { call: access.grant, with: { credential: '${ .credentialId }', area: care } } }, { stay: { wait: P7D } } ]",
+    );
+    let ban = "{ kind: access-rule, name: ban, deny: true, people: [ e17 ], areas: [ care ] }";
+    let policy = "{ kind: policy, name: flu, mode: enforce, applies_to: { actions: [ grant ], holders: [ 'role:guard' ] }, require: { certificates: [ flu ] } }";
+    for holder in ["e17", "user:e17", "Sam@Example.com"] {
+        for restriction in ["none", "block", ban, policy] {
+            let mut mesh = Harness::new(&[&flow]);
+            make(&mut mesh, HOSPITAL);
+            make(&mut mesh, "{ kind: person, id: e17, roles: [ guard ], contact: { email: sam@example.com } }");
+            match restriction {
+                "none" => {}
+                "block" => block(&mut mesh, BlockTarget::person("e17")),
+                text => make(&mut mesh, text),
+            }
+            mesh.start_named("pass", &format!(r#"{{"holder":"{holder}"}}"#));
+            let credential = mesh.state.credentials.keys().next().unwrap().clone();
+            mesh.answer_ok(mesh.effect(), &format!(r#"{{"credentialId":"{credential}","token":"t"}}"#));
+            let is_admitted = admitted(&mesh.state, "ward", mesh.at.plus(HOUR_MS)).contains("cem");
+            assert_eq!(is_admitted, restriction == "none", "{holder}: {restriction}");
+        }
+    }
+}
+
+fn block(mesh: &mut Harness, target: BlockTarget) {
+    let block = Block { id: "b".into(), target, reason: "stolen".into(), by: Actor::system(), at: mesh.at, site: "hq".into() };
+    mesh.apply(Command::Block(BlockCommand::Add { block })).reply.unwrap();
 }
 
 #[test]

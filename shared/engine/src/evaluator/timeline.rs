@@ -10,13 +10,14 @@ use super::periods::{Table, Times};
 use super::policy_periods::{Objections, Traits, tells_doors_apart};
 use crate::core::local_time;
 use crate::core::schedules::Hours;
+use crate::doors::door_control::unlocking::{self, Obstacle};
 use crate::doors::rules::{self, policies};
 use crate::people::badges::lookup;
 use crate::people::last_day;
 use crate::state::State;
 use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::resource::policy::PolicyMode;
-use spalla_shared::resource::{AccessRule, BadgeKind, BadgeState, DemandTimes, Device, Direction, Person};
+use spalla_shared::resource::{AccessRule, BadgeKind, BadgeState, DemandTimes, Device, Direction, Person, UnlockSchedule};
 use spalla_shared::time::Timestamp;
 use spalla_shared::time_zone::WallTime;
 use std::collections::BTreeMap;
@@ -62,6 +63,13 @@ pub(super) struct Holder {
     pub card: Times,
     pin: Times,
     pub pin_alone: Times,
+}
+
+/// `None` also if an interlock or a policy keeps the schedule from unlocking the door.
+pub(super) fn unlock_schedule<'a>(state: &'a State, id: &DeviceId) -> Option<&'a UnlockSchedule> {
+    let unlock = state.device(id)?.unlock.as_ref()?;
+    let is_guarded = matches!(unlocking::obstacle(state, id), Some(Obstacle::Interlock | Obstacle::Policy));
+    (!is_guarded).then_some(unlock)
 }
 
 impl Numbers {
@@ -138,7 +146,7 @@ impl Timeline {
         let enforced: Vec<_> = policies::at_door(state, PolicyMode::Enforce, id).collect();
         let is_entry = |reader: &&&Device| reader.direction.or_else(|| device?.direction) != Some(Direction::Out);
         let entries: Vec<&&Device> = readers.iter().filter(is_entry).collect();
-        let unlock = device.and_then(|device| device.unlock.as_ref());
+        let unlock = unlock_schedule(state, id);
         let unlocked = unlock.map_or(Times::NEVER, |unlock| self.schedule(&mut numbers.table, state, &unlock.schedule, &site, false));
         let is_pin_required = !entries.is_empty() && entries.iter().all(|reader| reader.requires_pin);
         let [pin, two_people] = device.map_or([None; 2], |device| device.demands.each()).map(|demand| match demand {

@@ -268,6 +268,16 @@ impl Visit {
 }
 
 impl super::State {
+    /// The person whose id the holder of a credential is, or else those with this address or user name.
+    pub(crate) fn people_behind(&self, holder: &str) -> Vec<&spalla_shared::resource::Person> {
+        let name = holder.strip_prefix("user:").unwrap_or(holder);
+        match self.people.get(name) {
+            Some(person) => vec![person],
+            None if self.rules().binds_visitors_by_their_address() => self.people.named(name).collect(),
+            None => Vec::new(),
+        }
+    }
+
     /// The declared people whose address the visitor gives. The visitor is bound by their restrictions, and gains none of their rights.
     pub(crate) fn people_with_address_of(&self, visit: &Visit) -> Vec<&spalla_shared::resource::Person> {
         let address = visit.visitor.email.as_deref().filter(|_| self.rules().binds_visitors_by_their_address());

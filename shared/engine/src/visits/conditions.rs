@@ -4,8 +4,7 @@
 use super::hours::{self, Hours};
 use crate::Rejection;
 use crate::core::schedules;
-use crate::doors::blocks;
-use crate::doors::rules::{self, Decision};
+use crate::doors::{blocks, restrictions};
 use crate::state::State;
 use crate::state::block::Block;
 use crate::state::journey::Journey;
@@ -127,13 +126,8 @@ pub fn within_visiting_hours(state: &State, visit: &Visit) -> Option<(Timestamp,
 
 /// Why the pass does not let the visitor through this door at a time of the visit. The number of heads is not known ahead, so it is left out.
 pub(crate) fn denial(state: &State, visit: &Visit, door: &DeviceId, at: Timestamp) -> Option<&'static str> {
-    for person in state.people_with_address_of(visit) {
-        if blocks::find(state, Some(&person.id), None).is_some() {
-            return Some(blocks::REASON_BLOCKED);
-        }
-        if matches!(rules::decide(state, &person.id, door, at), Decision::Denied { .. }) {
-            return Some("denied-by-rule");
-        }
+    if let Some(restriction) = restrictions::find(state, &state.people_with_address_of(visit), door, at) {
+        return Some(restriction.reason());
     }
     let obstacle = match kind_of(state, visit) {
         Err(obstacle) => obstacle,

@@ -6,6 +6,7 @@ use super::credential::{self, LEASE_EXPIRED};
 use crate::core::context::ApplyContext;
 use crate::doors::blocks::{self, REASON_BLOCKED};
 use crate::doors::identification::{REASON_NO_PIN, REASON_PAUSED, REASON_UNAVAILABLE};
+use crate::doors::restrictions::{self, REASON_DENYING_RULE};
 use crate::doors::rules::{self, Decision};
 use crate::people::badges::lookup::Standing;
 use crate::state::State;
@@ -17,7 +18,6 @@ use spalla_shared::resource::Egress;
 use std::sync::Arc;
 
 // Reasons of denials.
-const REASON_DENYING_RULE: &str = "denied-by-rule";
 const REASON_OUTSIDE_SCHEDULE: &str = "outside-schedule";
 const REASON_UNMET_POLICY: &str = "unmet-policy";
 const REASON_NO_RULE: &str = "no-rule";
@@ -44,10 +44,8 @@ pub(super) fn of_credential(
     if has_left(context.state, holder) {
         return Err(credential::REVOKED.into());
     }
-    match rules::decide(context.state, holder.strip_prefix("user:").unwrap_or(holder), &presentation.door, context.time_of_day()) {
-        Decision::Denied { rule } => Err(Denial { rule: Some(rule), ..REASON_DENYING_RULE.into() }),
-        _ => Ok(permit),
-    }
+    let people = context.state.people_behind(holder);
+    restrictions::find(context.state, &people, &presentation.door, context.time_of_day()).map_or(Ok(permit), |found| Err(found.into()))
 }
 
 /// For the holder of a valid badge. If a grant admits them, the presentation gets the credential of that grant.

@@ -83,13 +83,13 @@ pub enum Decision {
 
 /// Decides with the people, roles and areas that `state` declares. An expression that fails denies the action.
 ///
-/// A visitor who gives the address of a declared person is denied whatever that person is, and is allowed nothing for it.
+/// A visitor or other holder with the address of a declared person is denied whatever that person is, and is allowed nothing for it.
 pub fn decide(policy: &Policy, facts: &Facts, state: &State, budget: &mut EntryBudget) -> Decision {
     let own = decide_for_holder(policy, facts, state, budget);
     if matches!(own, Decision::Denied(_)) {
         return own;
     }
-    for person in people_with_address_of_visitor(facts, state) {
+    for person in people_with_address_of_holder(facts, state) {
         let as_person = Facts { subject: Subject { holder: Some(person.id.clone()), ..facts.subject.clone() }, ..facts.clone() };
         if let denied @ Decision::Denied(_) = decide_for_holder(policy, &as_person, state, budget) {
             return denied;
@@ -98,10 +98,11 @@ pub fn decide(policy: &Policy, facts: &Facts, state: &State, budget: &mut EntryB
     own
 }
 
-fn people_with_address_of_visitor<'a>(facts: &Facts, state: &'a State) -> Vec<&'a Person> {
-    let is_for_visitor = facts.subject.holder.as_deref().is_some_and(|holder| find_person(state, holder).is_none());
-    let visit = state.visit_of_instance(&facts.instance).filter(|_| is_for_visitor);
-    visit.map(|(_, visit)| state.people_with_address_of(visit)).unwrap_or_default()
+fn people_with_address_of_holder<'a>(facts: &Facts, state: &'a State) -> Vec<&'a Person> {
+    let Some(holder) = facts.subject.holder.as_deref().filter(|holder| find_person(state, holder).is_none()) else { return Vec::new() };
+    let mut people = state.people_behind(holder);
+    people.extend(state.visit_of_instance(&facts.instance).into_iter().flat_map(|(_, visit)| state.people_with_address_of(visit)));
+    people
 }
 
 fn decide_for_holder(policy: &Policy, facts: &Facts, state: &State, budget: &mut EntryBudget) -> Decision {
