@@ -38,8 +38,8 @@ pub use compile::{
     CompiledConnector, CompiledFeed, CompiledLogin, CompiledLookup, CompiledOperation, CompiledPreparation, CompiledRequest, ConnectorError,
 };
 pub use connection::Connection;
-pub use decode::read_anything;
 pub use decode::xml::read as read_xml;
+pub use decode::{CalendarHolidays, read_anything, read_holidays};
 pub use error_rule::{ErrorRule, Meaning};
 pub use example::{Example, ExampleResult, FeedExample, RecordedResponse, run_examples};
 pub use feed::{FeedFailure, FeedPage, PageContext, is_greater};
@@ -264,7 +264,7 @@ pub struct Operation {
     #[serde(default = "any_object")]
     pub with: Value,
     /// Requests before the actual one, e.g. for a token against forged requests. Their cookies are sent with the later requests.
-    #[serde(default, skip_serializing_if = "Vec::is_empty", with = "preparation::one_or_list")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", with = "crate::one_or_list")]
     pub prepare: Vec<Preparation>,
     pub request: RequestTemplate,
     /// Required for POST and PATCH. The default for other methods is `safe`.

@@ -18,6 +18,7 @@ mod egress;
 pub mod emergency_plan;
 mod file_id;
 mod holiday_calendar;
+mod holiday_rule;
 mod identity_provider;
 pub mod monitor;
 mod organisation;
@@ -61,7 +62,8 @@ pub use door_cover::CoverFinding;
 pub use egress::egress_warning;
 pub use emergency_plan::EmergencyPlan;
 pub use file_id::FileId;
-pub use holiday_calendar::{Holiday, HolidayCalendar};
+pub use holiday_calendar::{Holiday, HolidayCalendar, HolidayDay, Observed};
+pub use holiday_rule::HolidayRule;
 pub use identity_provider::IdentityProvider;
 pub use monitor::Monitor;
 pub use organisation::{
@@ -267,9 +269,11 @@ impl fmt::Display for ResourceKey {
     }
 }
 
-/// `schema` with that of a [`CardFormat`](crate::card_format::CardFormat) in it. The validator has no `$ref`.
+/// `schema` with that of [`CardFormats`](crate::card_format::CardFormats) in it. The validator has no `$ref`.
 fn with_card_format(schema: &str) -> String {
-    schema.replace("\"CARD_FORMAT\"", include_str!("resource/card_format.json"))
+    let one = include_str!("resource/card_format.json");
+    let list = format!(r#""type": ["object", "array"], "minItems": 1, "maxItems": {}, "items": {one}"#, crate::card_format::FORMATS_MAX);
+    schema.replace("\"CARD_FORMAT\"", &one.replacen(r#""type": "object""#, &list, 1))
 }
 
 /// The error about a name that occurs twice within one resource.

@@ -109,6 +109,8 @@ pub const BUILDING_WORK: u32 = 4;
 pub const REGISTERS: u32 = 4;
 /// Emergency plans, and their commands.
 pub const EMERGENCY_PLANS: u32 = 4;
+/// Lists in the keys `card_format` and `facility`.
+pub const SEVERAL_CARD_FORMATS: u32 = 4;
 
 /// Features that are newer than the baseline: (where, name, version).
 ///
@@ -218,6 +220,17 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("device", "listed*", 3),
     ("device", "reported*", 3),
     ("device", "reversed_bytes", 3),
+    ("device", "encoding=custom", 4),
+    ("device", "encoding=opaque", 4),
+    ("device", "encoding=wiegand-36-c15001", 4),
+    ("device", "encoding=wiegand-36-siemens", 4),
+    ("device", "encoding=wiegand-36-simplex", 4),
+    ("device", "encoding=wiegand-48", 4),
+    ("device", "encoding=wiegand-58", 4),
+    ("device", "frame_bits", 4),
+    ("device", "layout", 4),
+    ("device", "listed=with-length", 4),
+    ("device", "reported=with-length", 4),
     ("device", "requires_pin", 3),
     ("device", "demands", 4),
     ("device", "card_and_pin", 4),
@@ -283,7 +296,11 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("function", "resource.allocate.unit", 4),
     ("function", "visit.update*", 2),
     ("function", "visit.*", 3),
+    ("holiday-calendar", "observed*", 4),
     ("holiday-calendar", "*", 3),
+    ("holiday-calendar", "from", 4),
+    ("holiday-calendar", "rule", 4),
+    ("holiday-calendar", "to", 4),
     ("monitor", "*", 4),
     ("organisation", "*", 3),
     ("organisation", "columns", 4),
@@ -348,6 +365,7 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("role", "allows=watchlist", 3),
     ("rota", "*", 4),
     ("schedule", "*", 3),
+    ("schedule", "ignores_holidays", 4),
     ("settings", "*", 3),
     ("site", "address", 3),
     ("site", "card_format", 3),
@@ -356,6 +374,17 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("site", "listed*", 3),
     ("site", "reported*", 3),
     ("site", "reversed_bytes", 3),
+    ("site", "encoding=custom", 4),
+    ("site", "encoding=opaque", 4),
+    ("site", "encoding=wiegand-36-c15001", 4),
+    ("site", "encoding=wiegand-36-siemens", 4),
+    ("site", "encoding=wiegand-36-simplex", 4),
+    ("site", "encoding=wiegand-48", 4),
+    ("site", "encoding=wiegand-58", 4),
+    ("site", "frame_bits", 4),
+    ("site", "layout", 4),
+    ("site", "listed=with-length", 4),
+    ("site", "reported=with-length", 4),
     ("site", "floors", 2),
     ("site", "holiday_calendar", 3),
     ("site", "picture", 2),
@@ -404,7 +433,10 @@ pub fn newest_feature(place: &str, key: &str, value: &Value) -> u32 {
             let of_key = |key: &str| if (place, key) == ("flow", "details") { BASELINE } else { since(place, key) };
             fields.iter().map(|(key, value)| of_key(key).max(newest_feature(place, key, value))).max()
         }
-        Value::Array(items) => items.iter().map(|item| newest_feature(place, key, item)).max(),
+        Value::Array(items) => {
+            let is_new_list = matches!((place, key), ("device" | "site", "card_format" | "facility"));
+            items.iter().map(|item| newest_feature(place, key, item)).chain(is_new_list.then_some(SEVERAL_CARD_FORMATS)).max()
+        }
         Value::String(text) => Some(since(place, &format!("{key}={text}"))),
         _ => None,
     };

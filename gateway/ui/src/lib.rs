@@ -34,6 +34,7 @@ mod device_parameters;
 mod device_secret;
 mod devices;
 mod door_assistant;
+mod door_import;
 mod door_modes;
 mod doors;
 mod emergencies;
@@ -167,6 +168,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(devices::routes())
         .merge(monitors::routes())
         .merge(door_assistant::routes())
+        .merge(door_import::routes())
         .merge(door_modes::routes())
         .merge(doors::routes())
         .merge(emergencies::routes())

@@ -86,3 +86,111 @@ fn formats_that_would_confuse_cards_are_refused() {
     assert!(!hexadecimal.is_confusable_with(&CardFormat::new(Encoding::Wiegand26)));
     assert!(!hexadecimal.is_confusable_with(&format(r#"{"encoding":"serial","reported":"decimal"}"#)));
 }
+
+fn formats(json: &str) -> CardFormats {
+    serde_json::from_str(json).unwrap()
+}
+
+/// The frames of 35 to 58 bits and their fields are those that another open decoder gives as its examples.
+#[test]
+fn a_presented_frame_names_its_formats() {
+    assert_eq!(LAYOUTS.len(), 10, "a ready layout cannot be read");
+    for (bits, length, encoding, number) in [
+        ("2641ef901", 35, Encoding::Wiegand35, "800-1014912"),
+        ("2ea8eaa7a", 36, Encoding::Wiegand36Simplex, "93-4674877-1"),
+        ("2ea8eaa7a", 36, Encoding::Wiegand36Siemens, "95559-21821"),
+        ("c00104024d84", 48, Encoding::Wiegand48, "260-75458"),
+        ("208c088641ef900", 58, Encoding::Wiegand58, "280-1091-135036-8-0"),
+        ("4a1b2c3", 32, Encoding::Serial, "4a1b2c3"),
+        ("4000000000000000001", 75, Encoding::Opaque, "w75-18889465931478580854785"),
+    ] {
+        let found = formats_of_frame(bits, length);
+        let (format, read) = found.iter().find(|(format, _)| format.encoding == encoding).unwrap_or_else(|| panic!("{encoding:?}"));
+        assert_eq!((read.as_str(), format.check()), (number, Ok(())));
+        assert_eq!(format.read_bits(bits, length).as_deref(), Ok(number));
+        assert_eq!(format.as_reported(number).as_deref(), Some(number));
+    }
+    assert_eq!(formats_of_frame("2f623ae", 26)[0].0.facility, [123]);
+    assert!(formats_of_frame("0", 40).is_empty() && formats_of_frame("5", 4).is_empty());
+}
+
+#[test]
+fn the_length_chooses_between_formats() {
+    let json = r#"[{"encoding":"wiegand-26","facility":[123,124]},{"encoding":"wiegand-48","facility":260},{"encoding":"serial"}]"#;
+    let mixed = formats(json);
+    assert_eq!((mixed.check(), serde_json::to_string(&mixed).unwrap().as_str()), (Ok(()), json));
+    for (bits, length, number) in [
+        ("2f623ae", 26, Ok("123-4567")),
+        ("c00104024d84", 48, Ok("260-75458")),
+        ("c00104024d85", 48, Err(CardError::WrongParity)),
+        ("4a1b2c3", 32, Ok("4a1b2c3")),
+        ("2641ef901", 35, Err(CardError::WrongFormat)),
+    ] {
+        assert_eq!(mixed.read_bits(bits, length), number.map(str::to_owned), "{bits}");
+    }
+    assert_eq!(["124-1", "125-1"].map(|text| mixed.read_text(text)), [Ok("124-1".into()), Err(CardError::WrongFacility)]);
+    let alike = formats(
+        r#"[{"encoding":"wiegand-26","reported":"decimal"},{"encoding":"wiegand-35","reported":"decimal","listed":"with-length"}]"#,
+    );
+    assert_eq!((alike.check(), alike.read_text("8065495")), (Ok(()), Err(CardError::WrongFormat)));
+    let one = r#"{"encoding":"wiegand-26","facility":123}"#;
+    assert_eq!(serde_json::to_string(&formats(one)).unwrap(), one, "the form of earlier releases");
+}
+
+/// Reads every frame of two short layouts, in every pair of notations and facility codes that passes the check.
+#[test]
+fn no_two_frames_get_the_same_number() {
+    let layouts =
+        [("AABBBBBB00000000", 16, 8), ("AAABBBBB000000000", 17, 9), ("AACBBBBB0000000000", 18, 10), ("AAAAAAAA00000000000", 19, 11)];
+    let mut variants = Vec::new();
+    for (layout, length, fixed) in layouts {
+        for listed in ["facility-number", "with-length", "joined", "number", "decimal", "hexadecimal"] {
+            for facility in ["[]", "1", "[2,3]"] {
+                let json = format!(r#"{{"encoding":"custom","layout":"{layout}","listed":"{listed}","facility":{facility}}}"#);
+                let format: CardFormat = serde_json::from_str(&json).unwrap();
+                if format.check().is_ok() {
+                    let read = |data: u32| format.read_bits(&format!("{:x}", data << fixed), length).ok();
+                    let numbers: Vec<String> = (0..256).filter_map(read).collect();
+                    let distinct: std::collections::BTreeSet<String> = numbers.iter().cloned().collect();
+                    assert!(!numbers.is_empty() && distinct.len() == numbers.len(), "{json}");
+                    variants.push((format, distinct));
+                }
+            }
+        }
+    }
+    let mut accepted = 0;
+    for (one, numbers) in &variants {
+        for (other, others) in variants.iter().filter(|(other, _)| CardFormats(vec![one.clone(), other.clone()]).check().is_ok()) {
+            assert!(numbers.is_disjoint(others), "{one:?} {other:?}");
+            accepted += 1;
+        }
+    }
+    assert!(accepted > 500, "{accepted}");
+    let three = format(r#"{"encoding":"custom","layout":"AAAAAAAABBBBBBBBCCCCCCCC"}"#);
+    assert_eq!(three.read_bits("0c2238", 24), Err(CardError::WrongFormat), "12-34-56 is the serial number 123456");
+}
+
+#[test]
+fn only_declarations_of_earlier_releases_may_share_numbers() {
+    let (old_26, old_35) = (formats(r#"{"encoding":"wiegand-26"}"#), formats(r#"{"encoding":"wiegand-35"}"#));
+    assert!(!old_26.shares_numbers_with(&old_35));
+    assert!(old_26.shares_numbers_with(&formats(r#"{"encoding":"wiegand-48"}"#)));
+    assert!(!old_26.shares_numbers_with(&formats(r#"{"encoding":"wiegand-48","facility":260}"#)));
+}
+
+#[test]
+fn a_layout_that_leaves_a_bit_open_is_refused() {
+    for (layout, expected) in [
+        ("", "is empty"),
+        ("AAAA", "has 4 bits"),
+        ("AAAAAAAA.BBBBBBBB", "has `.`"),
+        ("0000000000000000", "no field"),
+        ("PAAAAAAAAAAAAAAA", "each P"),
+        ("PAAAAAAAAAAAAAAA EXXX", "line 2"),
+        ("PAAAAAAAAAAAAAAA .EXXXXXXXXXXXXXX", "each P"),
+        ("PAAAAAAAAAAAAAAP EXXXXXXXXXXXXXXX XXXXXXXXXXXXXXXE", "cover each other"),
+    ] {
+        let error = Layout::try_from(layout.to_owned()).unwrap_err();
+        assert!(error.contains(expected), "{layout}: {error}");
+    }
+}

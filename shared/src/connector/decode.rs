@@ -7,6 +7,7 @@ pub(super) mod xml;
 use super::{Answer, CompiledRequest, Decoding};
 use crate::value::Value;
 pub(super) use icalendar::View;
+pub use icalendar::holidays::{CalendarHolidays, read_holidays};
 use std::borrow::Cow;
 
 impl CompiledRequest {
@@ -48,5 +49,6 @@ pub(crate) fn read_xml(text: &str) -> Result<Value, String> {
 pub fn read_anything(text: &str) {
     let view = View::new(jiff::tz::TimeZone::UTC, crate::time::Timestamp(1_803_859_200_000));
     drop(Decoding::Icalendar.read(text, &view));
+    drop(jiff::civil::date(2027, 3, 1).in_tz("UTC").map(|today| read_holidays(text, &today)));
     drop(Value::from_json(text).map(|body| super::odata::as_version_4(&body)));
 }

@@ -2,7 +2,7 @@
 
 use super::Declaration;
 use super::door_control::{Demands, DoorAlarms, UnlockSchedule};
-use crate::card_format::CardFormat;
+use crate::card_format::CardFormats;
 use crate::device::{CapabilityKind, Cover, CoverOverrides, DoorModeName, ModePlan, Profile};
 use crate::id::DeviceId;
 use crate::outside_text::{Edit, Texts};
@@ -74,7 +74,7 @@ pub struct Device {
     pub still_secret: Option<Arc<str>>,
     /// For a reader: how it reports cards. `None`: as its building declares.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub card_format: Option<CardFormat>,
+    pub card_format: Option<CardFormats>,
     /// For a door: what it demands besides a right, and when.
     #[serde(default, skip_serializing_if = "Demands::is_empty")]
     pub demands: Demands,

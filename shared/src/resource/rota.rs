@@ -91,7 +91,7 @@ impl Rota {
         let minute = wall.0.rem_euclid(DAY_MS) / MINUTE_MS;
         let mut people = BTreeSet::new();
         for (day, minute) in [(today, minute), (today - 1, minute + MINUTES_PER_DAY)] {
-            let kind = kind_of_day(day, calendar);
+            let kind = kind_of_day(day, minute, calendar);
             let running = self.shifts.iter().filter(|shift| shift.days.contains(&kind) && shift.minutes().contains(&minute));
             people.extend(running.flat_map(|shift| shift.people_on(day)));
         }
@@ -181,9 +181,9 @@ impl RotaException {
     }
 }
 
-fn kind_of_day(day: i64, calendar: Option<&HolidayCalendar>) -> Day {
+fn kind_of_day(day: i64, minute: i64, calendar: Option<&HolidayCalendar>) -> Day {
     let midnight = WallTime(day.saturating_mul(DAY_MS));
-    if calendar.is_some_and(|calendar| calendar.includes(midnight.to_iso8601().get(..10).unwrap_or_default())) {
+    if calendar.is_some_and(|calendar| calendar.includes(day, minute)) {
         return Day::Holiday;
     }
     Day::WEEK[(midnight.weekday() - 1) as usize]

@@ -14,6 +14,9 @@ pub struct Schedule {
     #[serde(default, skip_serializing_if = "str::is_empty")]
     pub title: Arc<str>,
     pub hours: Vec<Period>,
+    /// A holiday has the hours of its day of the week, as in a hospital.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub ignores_holidays: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -26,7 +29,7 @@ pub struct Period {
     pub until: TimeOfDay,
 }
 
-/// A holiday of the building is `Holiday`, and not its day of the week.
+/// A holiday of the building is `Holiday`, and not its day of the week, unless the schedule ignores holidays.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Day {

@@ -1,7 +1,7 @@
 //! A site: a building with its time zone, address and floor plans.
 
 use super::{Declaration, FileId};
-use crate::card_format::CardFormat;
+use crate::card_format::CardFormats;
 use crate::flow::Diagnostic;
 use crate::id::DeviceId;
 use crate::outside_text::{Edit, Texts};
@@ -31,7 +31,7 @@ pub struct Site {
     pub floors: Option<Vec<Floor>>,
     /// How its readers report cards, unless they declare their own. `None`: as lists of people have them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub card_format: Option<CardFormat>,
+    pub card_format: Option<CardFormats>,
     /// The rules of the time zone. The gateway that declares the site adds them; files never contain them.
     #[serde(default)]
     pub rules: Arc<TimeZoneRules>,

@@ -96,6 +96,15 @@ fn read_fields(text: &str) {
 
 fn read_card(text: &str) {
     let _ = (card_format::normalise_number(text), card_format::normalise_plate(text));
+    let _ = [26, 36, 48, 58, 128].map(|length| card_format::formats_of_frame(text, length));
+    if let Ok(layout) = card_format::Layout::try_from(text.to_owned()) {
+        let format = CardFormat { layout: Some(layout), ..CardFormat::new(Encoding::Custom) };
+        let length = text.split_ascii_whitespace().next().map_or(0, str::len) as u32;
+        if let Ok(number) = format.read_bits("b6d5", length) {
+            assert_eq!(format.read_text(&number), Ok(number));
+        }
+    }
+    let _ = spalla_shared::resource::HolidayRule::try_from(text.to_owned());
     for (encoding, length) in [(Encoding::Wiegand26, 26), (Encoding::Wiegand35, 35), (Encoding::Wiegand37, 37), (Encoding::Serial, 56)] {
         for notation in [Notation::FacilityNumber, Notation::Joined, Notation::Number, Notation::Decimal, Notation::Hexadecimal] {
             let format = CardFormat { reported: Some(notation), ..CardFormat::new(encoding) };

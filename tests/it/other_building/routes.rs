@@ -175,7 +175,7 @@ pub const DECLARED: &str = "
     DownloadBackup ChangeCertificates RotateSecrets InviteGateway RemoveMember TransferLeadership ShareCloudLogin TakeRestartTurn SkipEntry
     SetSiteAddress DemoteMember PreviewPromotion PromoteGateway
     CreateLoginCode SendLoginMail ExportPersonalData ErasePerson RemoveLogin EndSessions ListTokens CreateToken RemoveToken RenewToken
-    PreviewErasure ShowPersonSources ChangePerson ShowSetup ShowChangeOver DeclineChangeOver ReadPeopleSheet
+    PreviewErasure ShowPersonSources ChangePerson ShowSetup ShowChangeOver DeclineChangeOver ReadPeopleSheet ReadHolidayList ReadDoorSheet
     ShowHistory PruneHistory ConfirmArchive ChangeOrganisation SetLogo RemoveLogo TestPolicies
     FindLogin ListOperations ShowDoorHistory ExportDoorHistory MakeRecording
     ListConnections ShowConnection CheckConnection RunFeed ConfirmFeedDeletions ShowMail SetMailServer RemoveMailServer SendTestMail

@@ -178,6 +178,12 @@ pub struct PresentedCard {
     pub fault: Option<String>,
     /// The same in words, with what to do about it.
     pub message: Option<String>,
+    /// From a reader that reports raw bits: those, in hexadecimal digits.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub bits: Option<String>,
+    /// How many bits they are.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub length: Option<u32>,
     /// Who has the card already.
     pub holder: Option<String>,
     pub holder_name: Option<String>,

@@ -17,6 +17,7 @@ pub mod muster_reports;
 pub mod pins;
 pub mod rules;
 pub mod search;
+pub mod site_lists;
 pub mod spare_cards;
 pub mod systems;
 pub mod visits;
@@ -39,6 +40,7 @@ pub(crate) const ENDPOINTS: &[&[&crate::Declaration]] = &[
     pins::ENDPOINTS,
     rules::ENDPOINTS,
     search::ENDPOINTS,
+    site_lists::ENDPOINTS,
     spare_cards::ENDPOINTS,
     systems::ENDPOINTS,
     visits::actions::ENDPOINTS,

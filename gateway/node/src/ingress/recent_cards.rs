@@ -17,7 +17,9 @@ const KEPT: Duration = Duration::from_secs(120);
 const UNKNOWN_KEPT: Duration = Duration::from_secs(24 * 3_600);
 const UNKNOWN_LEN_MAX: usize = 1_000;
 
-type Reading = (Instant, Result<String, CardError>);
+type Reading = (Instant, Result<String, CardError>, Option<Frame>);
+/// The raw bits in hexadecimal digits, and how many they are.
+type Frame = (String, u32);
 
 #[derive(Default)]
 pub struct RecentCards {
@@ -32,11 +34,13 @@ pub struct RecentCard {
     /// Not a time, because the clocks of gateways differ.
     pub age_ms: u64,
     pub number: Result<String, CardError>,
+    #[serde(default)]
+    pub frame: Option<Frame>,
 }
 
 impl RecentCards {
-    pub fn record(&self, reader: &DeviceId, number: Result<String, CardError>) {
-        self.last.lock().insert(reader.clone(), (Instant::now(), number));
+    pub fn record(&self, reader: &DeviceId, number: Result<String, CardError>, frame: Option<Frame>) {
+        self.last.lock().insert(reader.clone(), (Instant::now(), number, frame));
     }
 
     pub fn record_unknown(&self, number: &str) {
@@ -55,7 +59,11 @@ impl RecentCards {
 
     pub fn last(&self, reader: &DeviceId) -> Option<RecentCard> {
         let mut cards = self.last.lock();
-        cards.retain(|_, (at, _)| at.elapsed() < KEPT);
-        cards.get(reader).map(|(at, number)| RecentCard { age_ms: at.elapsed().as_millis() as u64, number: number.clone() })
+        cards.retain(|_, (at, ..)| at.elapsed() < KEPT);
+        cards.get(reader).map(|(at, number, frame)| RecentCard {
+            age_ms: at.elapsed().as_millis() as u64,
+            number: number.clone(),
+            frame: frame.clone(),
+        })
     }
 }

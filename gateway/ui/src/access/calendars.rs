@@ -1,32 +1,36 @@
-//! Holiday calendars: the list, the form, and which building follows which.
+//! Holiday calendars: the list, the form, and which building follows which. A country or a file only fills in the form.
 
 use super::editor::{Editor, Typed, whole};
+use super::holiday_row::Row;
 use crate::client::Client;
+use crate::form_responses::At;
 use crate::forms::given;
-use crate::{PageError, Ui};
+use crate::upload::Upload;
+use crate::{PageError, Ui, segment, translations};
 use axum::Router;
-use axum::extract::{Form, Path};
+use axum::extract::{DefaultBodyLimit, Form, Multipart, Path};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
-use jiff::civil::Date;
-use serde::Serialize;
 use serde_json::{Map, Value, json};
+use spalla_api::BODY_SIZE_MAX;
 use spalla_api::access::rules::ListHolidayCalendars;
-use spalla_api::content::Yaml;
-use spalla_shared::resource::{Holiday, HolidayCalendar};
+use spalla_api::access::site_lists::{HOLIDAYS_MAX, HolidayList, HolidayListQuery, ReadHolidayList};
+use spalla_api::content::{File, Yaml};
+use spalla_shared::public_holidays::{self, Place};
+use spalla_shared::resource::HolidayCalendar;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeMap;
 
 const KIND: &str = "holiday-calendar";
 const LIST: &str = "/access/holidays";
-/// As in the schema of the resource.
-const HOLIDAYS_MAX: usize = 500;
+const NEW: &str = "/access/new-calendar";
 const EMPTY_ROWS: usize = 3;
 
 pub fn routes() -> Router<Ui> {
     Router::new()
         .route(LIST, get(list))
-        .route("/access/new-calendar", get(new).post(create))
+        .route(NEW, get(new).post(create))
+        .route("/access/fill-calendar", post(fill).layer(DefaultBodyLimit::max(2 * BODY_SIZE_MAX)))
         .route("/access/holidays/{name}", get(show).post(change))
         .route("/access/buildings/{site}/holidays", post(choose))
 }
@@ -34,7 +38,7 @@ pub fn routes() -> Router<Ui> {
 async fn list(client: Client) -> Result<Response, PageError> {
     let calendars = client.all(|after| ListHolidayCalendars { query: whole(after) }).await?.data;
     let chosen: BTreeMap<&String, &String> = calendars.iter().flat_map(|row| row.sites.iter().map(|site| (&site.id, &row.name))).collect();
-    client.page("pages/access_calendars.html", json!({ "calendars": calendars, "chosen": chosen })).await
+    client.page("pages/access_calendars.html", json!({ "calendars": calendars, "chosen": chosen, "places": places(&client) })).await
 }
 
 /// An empty `calendar` is none. Whoever may see it is first shown what would change.
@@ -64,54 +68,59 @@ async fn choose(client: Client, Path(site): Path<String>, Form(typed): Form<Type
     }
 }
 
-/// A holiday with whole dates, as fields take them.
-#[derive(Clone, Debug, Default, PartialEq, Serialize)]
-struct Row {
-    title: String,
-    date: String,
-    until: String,
-    is_yearly: bool,
+/// Code and title of those whose public holidays are known.
+fn places(client: &Client) -> Vec<(&'static str, String)> {
+    public_holidays::places().map(|place| (place.code, place_title(client, &place))).collect()
 }
 
-impl Row {
-    /// `year`: for holidays without one.
-    fn of(holiday: &Holiday, year: i16) -> Self {
-        let is_yearly = holiday.date.len() < "2027-01-01".len();
-        let whole = |date: &str| if is_yearly { format!("{}-{date}", year + i16::from(date < &*holiday.date)) } else { date.to_owned() };
-        Self {
-            title: holiday.title.to_string(),
-            date: whole(&holiday.date),
-            until: holiday.until.as_deref().map(whole).unwrap_or_default(),
-            is_yearly,
-        }
-    }
-
-    /// The error has the field and the key of a message.
-    fn holiday(&self) -> Result<Holiday, (&'static str, &'static str)> {
-        let first: Date = self.date.parse().map_err(|_| ("date", "refused-day"))?;
-        let last: Option<Date> = given(&self.until).map(|text| text.parse()).transpose().map_err(|_| ("until", "refused-day"))?;
-        if last.is_some_and(|last| last < first) {
-            return Err(("until", "refused-until-before-from"));
-        }
-        if self.is_yearly && last.is_some_and(|last| (last - first).get_days() >= 365) {
-            return Err(("until", "access-why-yearly"));
-        }
-        let text = |date: Date| date.strftime(if self.is_yearly { "%m-%d" } else { "%Y-%m-%d" }).to_string().into();
-        Ok(Holiday { date: text(first), until: last.filter(|last| *last != first).map(text), title: self.title.as_str().into() })
-    }
+fn place_title(client: &Client, place: &Place) -> String {
+    let country = translations::text(&client.language, &format!("holiday-country-{}", place.country), &[]);
+    if place.region.is_empty() { country } else { format!("{country}: {}", place.region) }
 }
 
 async fn new(client: Client) -> Result<Response, PageError> {
-    page(&client, &Editor::default(), "", Vec::new()).await
+    page(&client, &Editor::default(), "", Vec::new(), Value::Null).await
 }
 
 async fn show(client: Client, Path(name): Path<String>) -> Result<Response, PageError> {
     let (editor, calendar): (_, HolidayCalendar) = Editor::open(&client, KIND, &name).await?;
+    page(&client, &editor, &given(&calendar.title).unwrap_or(name), rows_of(&calendar), Value::Null).await
+}
+
+fn rows_of(calendar: &HolidayCalendar) -> Vec<Row> {
     let this_year = jiff::Timestamp::now().to_zoned(jiff::tz::TimeZone::UTC).year();
-    // The first year in which the dates exist, which matters for 29 February.
-    let row = |holiday| (this_year..this_year + 9).map(|year| Row::of(holiday, year)).find(|row| row.holiday().is_ok());
-    let rows = calendar.holidays.iter().map(|holiday| row(holiday).unwrap_or_else(|| Row::of(holiday, this_year))).collect();
-    page(&client, &editor, &given(&calendar.title).unwrap_or(name), rows).await
+    calendar.holidays.iter().map(|holiday| Row::of(holiday, this_year)).collect()
+}
+
+/// Shows a new calendar, or the one named `calendar`, with the holidays of a country and of a file added.
+async fn fill(client: Client, upload: Multipart) -> Result<Response, PageError> {
+    let upload = Upload::read(upload).await?;
+    let (editor, mut calendar): (_, HolidayCalendar) = match given(&upload.text("calendar")) {
+        Some(name) => Editor::open(&client, KIND, &name).await?,
+        None => Default::default(),
+    };
+    let list = match upload.file("file") {
+        Some(file) => client.call(ReadHolidayList { query: HolidayListQuery::default(), body: File(file) }).await?.data,
+        None => HolidayList::default(),
+    };
+    let place = public_holidays::places().find(|place| place.code == upload.text("country"));
+    let before = calendar.holidays.len();
+    for holiday in place.iter().flat_map(Place::holidays).chain(list.holidays) {
+        if !calendar.holidays.iter().any(|known| known.has_times_of(&holiday)) {
+            calendar.holidays.push(holiday);
+        }
+    }
+    let title = given(&calendar.title).or_else(|| editor.name.clone()).or_else(|| place.map(|place| place_title(&client, &place)));
+    let filled = json!({
+        "added": calendar.holidays.len() - before, "country": place.map(|place| place.country), "left_out": list.left_out, "remarks": list.remarks,
+    });
+    let mut page = page(&client, &editor, &title.unwrap_or_default(), rows_of(&calendar), filled).await?;
+    page.extensions_mut().insert(At(address(&editor)));
+    Ok(page)
+}
+
+fn address(editor: &Editor) -> String {
+    editor.name.as_ref().map_or_else(|| NEW.to_owned(), |name| format!("{LIST}/{}", segment(name)))
 }
 
 async fn create(client: Client, Form(typed): Form<Typed>) -> Result<Response, PageError> {
@@ -124,15 +133,9 @@ async fn change(client: Client, Path(name): Path<String>, Form(typed): Form<Type
 
 async fn submit(client: &Client, name: Option<String>, typed: &Typed) -> Result<Response, PageError> {
     let mut editor = Editor::resume(name, typed);
-    let text = |field: &str, row: usize| typed.text(&format!("{field}.{row}"));
-    let row = |row| Row {
-        title: text("title", row),
-        date: text("date", row),
-        until: text("until", row),
-        is_yearly: !text("yearly", row).is_empty(),
-    };
-    let kept = typed.rows("date", HOLIDAYS_MAX).into_iter().filter(|row| text("remove", *row).is_empty());
-    let rows: Vec<Row> = kept.map(row).filter(|row| *row != Row::default()).collect();
+    // More than the calendar can have are refused when it is saved, and not dropped here.
+    let kept = typed.rows("date", 2 * HOLIDAYS_MAX).into_iter().filter(|row| typed.text(&format!("remove.{row}")).is_empty());
+    let rows: Vec<Row> = kept.map(|row| Row::read(typed, row)).filter(|row| *row != Row::default()).collect();
     if typed.text("action") != "more" {
         let mut holidays = Vec::new();
         for (number, row) in rows.iter().enumerate() {
@@ -145,25 +148,12 @@ async fn submit(client: &Client, name: Option<String>, typed: &Typed) -> Result<
             return Ok(saved);
         }
     }
-    page(client, &editor, &typed.text("title"), rows).await
+    page(client, &editor, &typed.text("title"), rows, Value::Null).await
 }
 
-async fn page(client: &Client, editor: &Editor, title: &str, mut rows: Vec<Row>) -> Result<Response, PageError> {
-    rows.resize_with((rows.len() + EMPTY_ROWS).min(HOLIDAYS_MAX), Row::default);
-    client.page("pages/access_calendar.html", json!({ "editor": editor, "form": { "title": title, "rows": rows } })).await
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_holiday_is_saved_as_it_was_read() {
-        for (date, until) in [("12-24", Some("01-02")), ("02-29", None), ("2027-03-26", Some("2027-03-29"))] {
-            let holiday = Holiday { date: date.into(), until: until.map(Into::into), title: "Closed".into() };
-            assert_eq!(Row::of(&holiday, 2028).holiday(), Ok(holiday));
-        }
-        let long = Row { date: "2027-01-01".into(), until: "2028-01-05".into(), is_yearly: true, ..Row::default() };
-        assert_eq!(long.holiday(), Err(("until", "access-why-yearly")));
-    }
+/// `filled`: what a country or a file has added.
+async fn page(client: &Client, editor: &Editor, title: &str, mut rows: Vec<Row>, filled: Value) -> Result<Response, PageError> {
+    rows.resize_with(rows.len() + EMPTY_ROWS.min(HOLIDAYS_MAX.saturating_sub(rows.len())), Row::default);
+    let form = json!({ "title": title, "rows": rows, "address": address(editor) });
+    client.page("pages/access_calendar.html", json!({ "editor": editor, "form": form, "filled": filled, "places": places(client) })).await
 }

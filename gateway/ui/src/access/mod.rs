@@ -2,12 +2,14 @@
 
 pub mod answers;
 mod calendars;
+mod card_format_row;
 mod card_formats;
 pub mod confirmation;
 pub mod door_control;
 pub mod editor;
 mod groups;
 mod history;
+mod holiday_row;
 pub mod person_doors;
 mod rules;
 mod schedules;

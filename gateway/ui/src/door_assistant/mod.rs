@@ -7,7 +7,7 @@
 mod connection;
 mod form;
 
-pub use connection::listeners;
+pub use connection::{listeners, types};
 
 use crate::Ui;
 use axum::Router;

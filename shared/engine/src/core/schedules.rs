@@ -1,6 +1,7 @@
 //! When a schedule is on, by the clock on the wall of a building and by its holiday calendar.
 //!
 //! Hours belong to the day on which they begin: a night shift that begins before a holiday ends as usual, and none begins on the holiday.
+//! A half day has the hours of its day of the week outside the holiday, and the hours for holidays within it.
 //! When clocks change, skipped times do not occur and repeated ones count twice.
 
 use crate::core::local_time;
@@ -67,8 +68,8 @@ impl<'a> Hours<'a> {
             }
             let midnight = WallTime(day.saturating_mul(DAY_MS));
             let weekday = Day::WEEK[(midnight.weekday() - 1) as usize];
-            let is_holiday = self.calendar.is_some_and(|calendar| calendar.includes(midnight.to_iso8601().get(..10).unwrap_or_default()));
-            let counts = |day: &Day| if *day == Day::Holiday { is_holiday } else { *day == weekday && (self.keeps_weekday || !is_holiday) };
+            let is_holiday = self.calendar.is_some_and(|calendar| calendar.includes(day, minute));
+            let counts = |day: &Day| if *day == Day::Holiday { is_holiday } else { *day == weekday && !(is_holiday && self.pauses()) };
             periods.any(|period| period.days.iter().any(counts))
         })
     }
@@ -83,8 +84,8 @@ impl<'a> Hours<'a> {
 
     /// Whether these hours certainly include all of `other`. Hours that only several periods cover together are not recognised.
     pub fn contain(&self, other: &Hours) -> bool {
-        let has_own_holidays = !self.keeps_weekday && self.calendar.is_some();
-        let loses_weekdays = has_own_holidays && (other.keeps_weekday || !has_holidays_of(other.calendar, self.calendar));
+        let loses_weekdays =
+            self.pauses() && (other.keeps_weekday || other.schedule.ignores_holidays || !has_holidays_of(other.calendar, self.calendar));
         let is_covered = |period: &Period, day: &Day| {
             let wanted = period.minutes();
             let covers = |own: &Period| own.days.contains(day) && own.minutes().start <= wanted.start && wanted.end <= own.minutes().end;
@@ -97,9 +98,16 @@ impl<'a> Hours<'a> {
         other.schedule.hours.iter().all(|period| period.days.iter().all(|day| is_covered(period, day)))
     }
 
-    /// Until the next time of day at which any period begins or ends.
+    /// Whether a holiday lacks the hours of its day of the week.
+    fn pauses(&self) -> bool {
+        self.calendar.is_some() && !self.keeps_weekday && !self.schedule.ignores_holidays
+    }
+
+    /// Until the next time of day at which any period or half day begins or ends.
     pub(crate) fn until_next_boundary_ms(&self, wall: WallTime) -> Option<u64> {
-        let times = self.schedule.hours.iter().flat_map(|period| [period.from, period.until]);
+        let holidays = self.calendar.into_iter().flat_map(|calendar| &calendar.holidays);
+        let half_days = holidays.flat_map(|holiday| [holiday.from, holiday.to]).flatten();
+        let times = self.schedule.hours.iter().flat_map(|period| [period.from, period.until]).chain(half_days);
         times.map(|time| (i64::from(time.0) * MINUTE_MS - wall.0.rem_euclid(DAY_MS) - 1).rem_euclid(DAY_MS).unsigned_abs() + 1).min()
     }
 }
@@ -107,5 +115,5 @@ impl<'a> Hours<'a> {
 fn has_holidays_of(calendar: Option<&HolidayCalendar>, other: Option<&HolidayCalendar>) -> bool {
     let own = calendar.map_or(&[][..], |calendar| &calendar.holidays);
     let mut wanted = other.into_iter().flat_map(|other| &other.holidays);
-    calendar == other || wanted.all(|holiday| own.iter().any(|own| own.date == holiday.date && own.last() == holiday.last()))
+    calendar == other || wanted.all(|holiday| own.iter().any(|own| own.has_times_of(holiday)))
 }

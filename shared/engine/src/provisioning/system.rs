@@ -1,7 +1,7 @@
 //! An access control system as a building knows it: its doors, its levels, and what its records can hold.
 
 use crate::state::State;
-use spalla_shared::card_format::CardFormat;
+use spalla_shared::card_format::CardFormats;
 use spalla_shared::connector::{AccessCapabilities, Connection};
 use spalla_shared::id::{DeviceId, SiteId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,7 +17,7 @@ pub struct System {
     pub doors: BTreeSet<DeviceId>,
     /// The doors that each level opens.
     pub levels: BTreeMap<Arc<str>, BTreeSet<DeviceId>>,
-    pub card_format: Option<CardFormat>,
+    pub card_format: Option<CardFormats>,
 }
 
 impl System {
@@ -32,19 +32,21 @@ impl System {
                 levels.entry(level.clone()).or_default().insert(door);
             }
         }
-        let of_door = doors.iter().find_map(|door| state.devices.get(door)?.device.card_format);
-        let card_format = of_door.or_else(|| state.sites.get(site.as_str())?.card_format);
+        let of_door = doors.iter().find_map(|door| state.devices.get(door)?.device.card_format.clone());
+        let card_format = of_door.or_else(|| state.sites.get(site.as_str())?.card_format.clone());
         let capabilities = state.connector(&connection.connector).and_then(|connector| connector.access_capabilities());
         Some(Self { connection, site, capabilities, doors, levels, card_format })
     }
 
     /// The card as the system writes it. `None`: it does not fit the card format.
     pub(super) fn number_of(&self, card: &str) -> Option<String> {
-        let number = self.card_format.map_or_else(|| Some(card.trim().to_owned()), |format| format.as_reported(card))?;
+        let number = self.card_format.as_ref().map_or_else(|| Some(card.trim().to_owned()), |format| format.as_reported(card))?;
         // A system would store `10-44840`, but its readers report one number, in a notation that only `reported` can tell.
         let has_facility =
             number.split_once('-').is_some_and(|(facility, rest)| [facility, rest].iter().all(|part| part.parse::<u64>().is_ok()));
-        (!has_facility || self.card_format.is_some_and(|format| format.reported.is_some())).then_some(number)
+        let is_told =
+            self.card_format.iter().flat_map(|formats| &formats.0).any(|one| one.reported.is_some() && one.as_reported(card).is_some());
+        (!has_facility || is_told).then_some(number)
     }
 
     /// The connections to which this site group writes, or has written.

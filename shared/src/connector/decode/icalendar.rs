@@ -6,6 +6,7 @@
 //! An event that cannot be read is listed apart, with its `problem`. It never costs another event.
 
 mod component;
+pub mod holidays;
 mod rule;
 mod series;
 #[cfg(test)]
@@ -53,13 +54,11 @@ pub fn is_calendar(text: &str) -> bool {
 
 /// A response that is one calendar. If it is cut off, the missing events must not count as deleted.
 pub fn read_whole(text: &str, view: &View) -> Result<Value, String> {
-    let is_complete = text.lines().rev().any(|line| line.trim().eq_ignore_ascii_case("END:VCALENDAR"));
-    if is_complete { read(text, view) } else { Err("the calendar in the response is not complete".into()) }
+    if is_complete(text) { read(text, view) } else { Err("the calendar in the response is not complete".into()) }
 }
 
 pub fn read(text: &str, view: &View) -> Result<Value, String> {
-    // Long lines continue on the next one, after a space or a tab.
-    let text = text.replace("\r\n", "\n").replace("\n ", "").replace("\n\t", "");
+    let text = unfolded(text);
     let components = component::components(&text);
     let zones = Zones::new(&components, view.zone.clone().unwrap_or(TimeZone::UTC));
     let (mut groups, mut by_uid) = (BTreeMap::<usize, Vec<&Component>>::new(), BTreeMap::new());
@@ -76,6 +75,15 @@ pub fn read(text: &str, view: &View) -> Result<Value, String> {
         }
     }
     Ok(Value::object([("events", Value::array(events)), ("unreadable", Value::array(unreadable))]))
+}
+
+fn is_complete(text: &str) -> bool {
+    text.lines().rev().any(|line| line.trim().eq_ignore_ascii_case("END:VCALENDAR"))
+}
+
+/// Long lines continue on the next one, after a space or a tab.
+fn unfolded(text: &str) -> String {
+    text.replace("\r\n", "\n").replace("\n ", "").replace("\n\t", "")
 }
 
 /// `group`: the events with one UID.

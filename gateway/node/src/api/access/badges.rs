@@ -195,10 +195,13 @@ async fn presented_card(app: App, ShowPresentedCard { site, name, query }: ShowP
     Ok(Data { data: ReaderStatus { reader, now: now.into(), card } })
 }
 
-fn describe(state: &State, RecentCard { age_ms, number }: RecentCard, now: Timestamp) -> PresentedCard {
+fn describe(state: &State, RecentCard { age_ms, number, frame }: RecentCard, now: Timestamp) -> PresentedCard {
     let id = number.as_ref().ok().map(|number| BadgeKind::Card.id(number));
     let holder = id.as_ref().and_then(|id| lookup::holders(state, id, now).into_iter().next());
+    let (bits, length) = frame.unzip();
     PresentedCard {
+        bits,
+        length,
         at: Timestamp(now.millis() - age_ms as i64).into(),
         fault: number.as_ref().err().map(|error| error.reason().into()),
         message: number.as_ref().err().map(ToString::to_string),

@@ -21,6 +21,7 @@ mod pins;
 mod preview;
 mod rules;
 pub mod search;
+mod site_lists;
 mod spare_cards;
 mod systems;
 pub(super) mod titles;
@@ -49,6 +50,7 @@ pub fn routes() -> Routes {
         .merge(preview::routes())
         .merge(rules::routes())
         .merge(search::routes())
+        .merge(site_lists::routes())
         .merge(spare_cards::routes())
         .merge(systems::routes())
         .merge(visits::routes())

@@ -94,7 +94,7 @@ async fn add(app: App, principal: Principal, AddDevice { body: new }: AddDevice)
         device.bridge = bridge.clone();
         device.connection = new.connection.as_deref().map(Into::into).or(device.connection);
         device.egress = new.egress.or(device.egress);
-        device.card_format = new.card_format.or(device.card_format);
+        device.card_format = new.card_format.clone().map(Into::into).or(device.card_format);
         device.direction = new.direction.or(device.direction);
         device.parameters = match &new.parameters {
             Some(parameters) => parameters.iter().map(|(name, value)| (name.as_str().into(), value.as_str().into())).collect(),

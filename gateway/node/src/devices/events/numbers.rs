@@ -86,7 +86,8 @@ pub(super) fn name_credential(ingress: &Ingress, reader: &DeviceId, data: &mut V
         if let Some(number) = card.as_ref().ok().filter(|_| !is_badge) {
             ingress.recent_cards.record_unknown(number);
         }
-        ingress.recent_cards.record(reader, card);
+        let bits = lookup::text(data, "bits").filter(|bits| bits.len() <= NUMBER_LEN_MAX).map(|bits| bits.to_string());
+        ingress.recent_cards.record(reader, card, bits.zip(lookup::frame_length(data)));
     }
     let awaited = || ingress.groups().find_map(|group| identification::awaited_credential(&group.state().read(), reader).cloned());
     let (mut awaited_credential, has_plate) = (None, lookup::text(data, "plate").is_some());

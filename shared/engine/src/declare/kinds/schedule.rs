@@ -30,7 +30,8 @@ impl Deployable for Schedule {
     }
 
     fn audit_detail(&self) -> Value {
-        Value::object([("hours", Value::from(&serde_json::to_value(&self.hours).unwrap_or_default()))])
+        let hours = ("hours", Value::from(&serde_json::to_value(&self.hours).unwrap_or_default()));
+        Value::object([hours].into_iter().chain(self.ignores_holidays.then_some(("ignores_holidays", Value::Bool(true)))))
     }
 }
 

@@ -152,6 +152,33 @@ fn the_next_change_is_the_first_minute_that_differs() {
 }
 
 #[test]
+fn shifts_around_a_holiday_and_a_half_day() {
+    let mut mesh = building(&[]);
+    deploy(
+        &mut mesh,
+        "{ kind: holiday-calendar, name: us, holidays: [ { rule: third monday of january }, { date: '01-20', from: '12:00' } ] }
+         { kind: site, name: leeds, time_zone: Europe/London, holiday_calendar: us }
+         { kind: schedule, name: ward, ignores_holidays: true, hours: [ { days: [ sun, mon, wed ], from: '19:00', until: '07:00' } ] }
+         { kind: schedule, name: plant, hours: [ { days: [ sun, mon, wed ], from: '19:00', until: '07:00' } ] }
+         { kind: schedule, name: desk, hours: [ { days: [ mon, wed ], from: '08:00', until: '17:00' } ] }",
+    );
+    let site = "leeds".into();
+    for (at, expected) in [
+        ("2027-01-18T06:59:00Z", [true, true, false]),
+        ("2027-01-18T10:00:00Z", [false, false, false]),
+        ("2027-01-18T19:00:00Z", [true, false, false]),
+        ("2027-01-19T06:00:00Z", [true, false, false]),
+        ("2027-01-19T19:00:00Z", [false, false, false]),
+        ("2027-01-20T11:59:00Z", [false, false, true]),
+        ("2027-01-20T12:00:00Z", [false, false, false]),
+        ("2027-01-21T03:00:00Z", [true, false, false]),
+    ] {
+        assert_eq!(["ward", "plant", "desk"].map(|schedule| is_on(&mesh.state, schedule, &site, time(at))), expected, "{at}");
+    }
+    assert_eq!(next_change(&mesh.state, "desk", &site, time("2027-01-20T09:00:00Z")), Some(time("2027-01-20T12:00:00Z")));
+}
+
+#[test]
 fn a_denial_wins_and_does_not_pause_on_holidays() {
     let mut mesh = building(&[]);
     deploy(

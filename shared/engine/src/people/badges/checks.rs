@@ -5,7 +5,7 @@ use super::{changes, lookup};
 use crate::people::draft::Draft;
 use crate::state::State;
 use crate::state::provenance::Source;
-use spalla_shared::card_format::CardFormat;
+use spalla_shared::card_format::{CardFormats, FormatError};
 use spalla_shared::id::PersonId;
 use spalla_shared::resource::{Badge, BadgeKind, BadgeState, Device, Person, Resource, Site, Variant};
 use std::collections::BTreeMap;
@@ -112,25 +112,29 @@ pub(crate) fn deletion_gives_access(state: &State, badge: &Badge) -> bool {
 
 /// Checks the `card_format` of the devices and sites in `deploy`, each by itself and against all others.
 pub(crate) fn check_formats(state: &State, deploy: &[Resource]) -> Result<(), (&'static str, Refusal)> {
-    type Formats<'a> = BTreeMap<(&'static str, &'a str), Option<CardFormat>>;
-    let devices = deploy.iter().filter_map(Device::of).map(|device| (("device", device.id.as_str()), device.card_format));
-    let new: Formats = devices.chain(deploy.iter().filter_map(Site::of).map(|site| (("site", &*site.name), site.card_format))).collect();
+    type Formats<'a> = BTreeMap<(&'static str, &'a str), Option<&'a CardFormats>>;
+    let devices = deploy.iter().filter_map(Device::of).map(|device| (("device", device.id.as_str()), device.card_format.as_ref()));
+    let new: Formats =
+        devices.chain(deploy.iter().filter_map(Site::of).map(|site| (("site", &*site.name), site.card_format.as_ref()))).collect();
     if new.values().all(Option::is_none) {
         return Ok(());
     }
-    let devices = state.devices.iter().map(|(id, known)| (("device", id.as_str()), known.device.card_format));
-    let sites = state.sites.values().map(|site| (("site", &*site.name), site.card_format));
+    let devices = state.devices.iter().map(|(id, known)| (("device", id.as_str()), known.device.card_format.as_ref()));
+    let sites = state.sites.values().map(|site| (("site", &*site.name), site.card_format.as_ref()));
     let unchanged = devices.chain(sites).filter(|(key, _)| !new.contains_key(key));
-    let mut distinct: Vec<((&str, &str), CardFormat)> = Vec::new();
+    let mut distinct: Vec<((&str, &str), &CardFormats)> = Vec::new();
     for (key, format) in unchanged.chain(new.clone()).filter_map(|(key, format)| Some((key, format?))) {
         let refuse = |reason: String| Err((key.0, (key.1.into(), format!("{} {}: `card_format`: {reason}", key.0, key.1))));
         if new.contains_key(&key) {
-            format.check().or_else(refuse)?;
-            if let Some(((kind, name), _)) = distinct.iter().find(|(_, other)| other.is_confusable_with(&format)) {
+            format.check().or_else(|(_, error)| refuse(error.to_string()))?;
+            if let Some(((kind, name), _)) = distinct.iter().find(|(_, other)| other.is_confusable_with(format)) {
                 return refuse(format!(
                     "{kind} {name} lists cards in another way, so two cards could have the same number; use the same `listed` for both, and \
                      `reported` for what the reader sends"
                 ));
+            }
+            if let Some(((kind, name), _)) = distinct.iter().find(|(_, other)| other.shares_numbers_with(format)) {
+                return refuse(format!("next to {kind} {name}, {}", FormatError::SameNumbers));
             }
         }
         if !distinct.iter().any(|(_, other)| *other == format) {

@@ -3,7 +3,7 @@
 use crate::people::identity::is_active;
 use crate::state::State;
 use crate::state::credential::Credential;
-use spalla_shared::card_format::{CardError, CardFormat, normalise_number};
+use spalla_shared::card_format::{CardError, CardFormats, normalise_number};
 use spalla_shared::id::{CredentialId, DeviceId, PersonId};
 use spalla_shared::names::name_key;
 use spalla_shared::resource::{Badge, BadgeKind, BadgeState, Device, Person, without_separators};
@@ -171,15 +171,15 @@ pub fn number_id(state: &State, reader: &DeviceId, data: &Value) -> Option<Arc<s
     let format = format_of(state, reader);
     let number = match read_card_in(format, data) {
         None => return BadgeKind::Plate.id_of(&text(data, "plate")?),
-        Some(Err(CardError::WrongFacility)) => read_card_in(format.map(|format| CardFormat { facility: None, ..format }), data)?,
+        Some(Err(CardError::WrongFacility)) => read_card_in(format.map(CardFormats::with_any_facility).as_ref(), data)?,
         Some(number) => number,
     };
     Some(BadgeKind::Card.id(&number.ok()?))
 }
 
-fn read_card_in(format: Option<CardFormat>, data: &Value) -> Option<Result<String, CardError>> {
+fn read_card_in(format: Option<&CardFormats>, data: &Value) -> Option<Result<String, CardError>> {
     let (card, bits) = (text(data, "card"), text(data, "bits"));
-    let length = data.get("length").and_then(Value::as_i64).and_then(|length| u32::try_from(length).ok());
+    let length = frame_length(data);
     Some(match (format, card, bits) {
         (_, None, None) => return None,
         (Some(format), _, Some(bits)) => length.ok_or(CardError::WrongFormat).and_then(|length| format.read_bits(&bits, length)),
@@ -187,6 +187,11 @@ fn read_card_in(format: Option<CardFormat>, data: &Value) -> Option<Result<Strin
         (None, Some(card), _) => normalise_number(&card).ok_or(CardError::WrongFormat),
         (None, None, Some(_)) => Err(CardError::NoFormat),
     })
+}
+
+/// How many `bits` a reader has reported.
+pub fn frame_length(data: &Value) -> Option<u32> {
+    data.get("length").and_then(Value::as_i64).and_then(|length| u32::try_from(length).ok())
 }
 
 /// A field that a device sends as text or as a whole number, unless it is empty.
@@ -225,10 +230,10 @@ fn is_leaver_meant(state: &State, leaver: &str, data: &Value) -> bool {
 /// The readers that never report this card of the lists, because of their card format.
 pub fn unfit_readers<'a>(state: &'a State, card: &'a str) -> impl Iterator<Item = &'a Device> {
     let readers = state.devices.values().map(|known| &known.device).filter(|device| device.opens.is_some());
-    readers.filter(move |reader| format_of(state, &reader.id).is_some_and(|format| format.as_reported(card).is_none()))
+    readers.filter(move |reader| format_of(state, &reader.id).is_some_and(|format| !format.has_card(card)))
 }
 
-fn format_of(state: &State, reader: &DeviceId) -> Option<CardFormat> {
-    let own = state.devices.get(reader).and_then(|known| known.device.card_format);
-    own.or_else(|| state.sites.get(reader.site().as_str())?.card_format)
+fn format_of<'a>(state: &'a State, reader: &DeviceId) -> Option<&'a CardFormats> {
+    let own = state.devices.get(reader).and_then(|known| known.device.card_format.as_ref());
+    own.or_else(|| state.sites.get(reader.site().as_str())?.card_format.as_ref())
 }

@@ -72,7 +72,7 @@ pub fn expand<'c>(
     dates.retain(|date| !exceptions.times.contains(&date.start.timestamp()) && !exceptions.days.contains(&date.start.date()));
     let dates: BTreeMap<_, _> = dates.into_iter().filter(|date| date.is_in(window)).map(|date| (date.recurrence, date)).collect();
     if dates.len() > DATES_MAX {
-        return Err(format!("it has more than {DATES_MAX} dates in three weeks"));
+        return Err(format!("it has more than {DATES_MAX} dates in the time that is read"));
     }
     Ok(dates.into_values().collect())
 }
