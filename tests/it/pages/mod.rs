@@ -11,6 +11,7 @@ mod desk;
 mod device_codes;
 mod doors;
 mod emergencies;
+mod existing_site;
 mod fire_readiness;
 mod floors;
 mod forms;
