@@ -190,6 +190,7 @@ async fn meet(index: usize, trouble: Trouble) -> Vec<String> {
 
 #[test]
 fn every_driver_meets_every_trouble() {
+    #[expect(deprecated, reason = "the HTTP client needs a provider, and these tests use no TLS")]
     drop(rustls::crypto::ring::default_provider().install_default());
     let mut broken = Vec::new();
     for index in 0..drivers(([127, 0, 0, 1], 0).into()).len() {

@@ -75,7 +75,7 @@ impl Printer<'_> {
     async fn describe(&self) -> Result<Response, PrintError> {
         let wanted = IppValue::Array([STATE, REASONS, FORMATS, RASTER_TYPES, RASTER_RESOLUTIONS, CAN_EXPIRE].map(keyword).into());
         let request = self.request(Operation::GetPrinterAttributes, [("requested-attributes", wanted)])?;
-        match self.send_while_busy(&request, &[]).await {
+        match self.send_while_busy(&request.to_bytes(), &[]).await {
             Err(PrintError::Interrupted) => Err(PrintError::Unreachable("it does not respond with IPP".into())),
             response => accepted(response?),
         }
@@ -91,7 +91,7 @@ impl Printer<'_> {
             for option in &options {
                 request.attributes_mut().add(DelimiterTag::JobAttributes, option.clone());
             }
-            let response = match self.send_while_busy(&request, document).await {
+            let response = match self.send_while_busy(&request.to_bytes(), document).await {
                 Err(PrintError::Interrupted) => return self.find(&job_name).await.map(Some).ok_or(PrintError::Interrupted),
                 response => response?,
             };
@@ -108,7 +108,7 @@ impl Printer<'_> {
     async fn find(&self, job_name: &str) -> Option<i32> {
         let wanted = IppValue::Array([JOB_ID, "job-name"].map(keyword).into());
         let filter = [("limit", IppValue::Integer(JOBS_MAX)), ("my-jobs", IppValue::Boolean(true)), ("requested-attributes", wanted)];
-        let jobs = self.send(&self.request(Operation::GetJobs, filter).ok()?, &[]).await.ok()?;
+        let jobs = self.send(&self.request(Operation::GetJobs, filter).ok()?.to_bytes(), &[]).await.ok()?;
         let job = jobs.attributes.groups().iter().find(|job| job.get("job-name").is_some_and(|own| own.value().to_string() == job_name))?;
         job.get(JOB_ID)?.value().as_integer().copied()
     }
@@ -122,7 +122,7 @@ impl Printer<'_> {
             }
         }
         let (cancel, until) = (self.request(Operation::CancelJob, [(JOB_ID, IppValue::Integer(job))])?, Instant::now() + SEND_TIMEOUT);
-        while self.send(&cancel, &[]).await.and_then(accepted).is_err() {
+        while self.send(&cancel.to_bytes(), &[]).await.and_then(accepted).is_err() {
             // A job that has just ended cannot be cancelled.
             if let Some(result) = self.result(job).await {
                 return result;
@@ -142,7 +142,7 @@ impl Printer<'_> {
         let wanted = IppValue::Array([JOB_STATE, JOB_REASONS].map(keyword).into());
         let request =
             self.request(Operation::GetJobAttributes, [(JOB_ID, IppValue::Integer(job)), ("requested-attributes", wanted)]).ok()?;
-        let response = self.send(&request, &[]).await.ok()?;
+        let response = self.send(&request.to_bytes(), &[]).await.ok()?;
         let has = |wanted: &str| values(&response, JOB_REASONS).any(|reason| reason.to_string() == wanted);
         match (number(&response, JOB_STATE), response.status) {
             // A server has passed it on to a printer that reports nothing.
@@ -155,7 +155,7 @@ impl Printer<'_> {
         }
     }
 
-    async fn send_while_busy(&self, request: &Request, document: &[u8]) -> Result<Response, PrintError> {
+    async fn send_while_busy(&self, request: &[u8], document: &[u8]) -> Result<Response, PrintError> {
         let until = Instant::now() + BUSY_WAIT_MAX;
         loop {
             match self.send(request, document).await {
@@ -174,9 +174,9 @@ impl Printer<'_> {
         Ok(request)
     }
 
-    async fn send(&self, request: &Request, document: &[u8]) -> Result<Response, PrintError> {
+    async fn send(&self, request: &[u8], document: &[u8]) -> Result<Response, PrintError> {
         let post = self.client.post(self.uri.as_str().replacen("ipp", "http", 1)).header(CONTENT_TYPE, "application/ipp");
-        let sent = post.body([&request.to_bytes()[..], document].concat()).send();
+        let sent = post.body([request, document].concat()).send();
         let mut response = sent.await.map_err(|error| if error.is_connect() { unreachable(&error) } else { PrintError::Interrupted })?;
         match response.status().as_u16() {
             200 => {}

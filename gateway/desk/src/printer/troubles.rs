@@ -167,6 +167,7 @@ async fn print_ipp(server: Server) -> Ending {
 
 #[tokio::test(start_paused = true)]
 async fn an_ipp_printer_meets_every_trouble() {
+    #[expect(deprecated, reason = "the HTTP client needs a provider, and these tests use no TLS")]
     drop(rustls::crypto::ring::default_provider().install_default());
     suite::pace(Duration::from_millis(5));
     for trouble in Trouble::ALL {
