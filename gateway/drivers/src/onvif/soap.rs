@@ -29,7 +29,7 @@ const EVENTS: &str = "http://www.onvif.org/ver10/events/wsdl";
 
 pub(super) enum Failure {
     Unreachable(String),
-    /// The camera has accepted the connection, and ended it without a complete response.
+    /// The camera has accepted the connection, and ended it before any response.
     Closed(String),
     Login,
     Fault(String),
@@ -197,7 +197,7 @@ impl From<reqwest::Error> for Failure {
     fn from(error: reqwest::Error) -> Self {
         let causes = std::iter::successors(Some(&error as &dyn std::error::Error), |error| error.source());
         let cause = causes.last().map(ToString::to_string).unwrap_or_default();
-        if error.is_connect() || error.is_timeout() || error.is_builder() { Self::Unreachable(cause) } else { Self::Closed(cause) }
+        if error.is_request() && !error.is_connect() && !error.is_timeout() { Self::Closed(cause) } else { Self::Unreachable(cause) }
     }
 }
 
