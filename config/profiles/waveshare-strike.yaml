@@ -30,11 +30,11 @@ driver:
     relay: { title: Number of the relay, default: '0' }
     exit_input: { title: Input with the exit button, default: none }
   reads:
-    unlock-long: { table: coil, register: 512, offset_by: relay, timer_unit_ms: 100 }
     lock: { table: coil, register: 0, offset_by: relay, when_on: unlocked, when_off: locked }
     exit-requested: { table: discrete, register: 0, offset_by: exit_input }
   writes:
     unlock: { table: coil, register: 512, offset_by: relay, timer_unit_ms: 100 }
+    unlock-long: { table: coil, register: 512, offset_by: relay, timer_unit_ms: 100 }
     lock: { table: coil, register: 0, offset_by: relay, value: 0 }
     release: { table: coil, register: 0, offset_by: relay, value: 1 }
     resume: { table: coil, register: 0, offset_by: relay, value: 0 }

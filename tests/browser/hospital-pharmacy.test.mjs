@@ -32,7 +32,7 @@ before(async () => {
     `Nora Diaz,nora@hospital.example,${NORA.card},`,
     `Phil Okafor,phil@hospital.example,${PHIL.card},${PHIL.pin}`,
     `Paul Reed,paul@hospital.example,${PAUL.card},`,
-  ]);
+  ], { PIN: "pin" });
   await staff.addGroup("Medicines", ["Nora Diaz", "Phil Okafor"]);
   await staff.addRule("Drugs", ["Medicines", "Pharmacy", "Safe"]);
   // The night began two hours ago, whenever the test runs.
@@ -66,8 +66,6 @@ async function demand(door, what, when) {
   await olive.getByLabel(what).selectOption({ label: when });
   await olive.save("demands");
   await olive.press("Save");
-  await olive.locator("#preview, .banner.good").first().waitFor();
-  if (await olive.isVisible("#preview")) await olive.press("Save");
   await staff.saved();
   assert.ok((await olive.innerText("#control")).includes(`${what}: ${when}`));
 }

@@ -17,14 +17,15 @@ export class Staff {
     await this.company.addDevice(`${id}-reader`, `Reader at ${title}`, "card-reader", id);
   }
 
-  // New people get no role.
-  async import(lines) {
+  // New people get no role. `meanings`: the fields of columns that are not guessed, by heading.
+  async import(lines, meanings = {}) {
     const { page } = this;
     await page.follow("People", page.locator("nav"));
     await page.follow("Import people");
     await page.setInputFiles("#file", { name: "people.csv", mimeType: "text/csv", buffer: Buffer.from(lines.join("\n")) });
     await page.press("Read the file");
     await page.selectOption("#role", "");
+    for (const [heading, field] of Object.entries(meanings)) await page.getByLabel(heading, { exact: true }).selectOption(field);
     const before = page.url();
     await page.press("Update the preview");
     await page.waitForURL((url) => url.href !== before);
