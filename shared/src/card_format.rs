@@ -16,7 +16,6 @@ pub use several::{CardFormats, FORMATS_MAX, formats_of_frame};
 use serde::de::IntoDeserializer;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
-use std::ops::RangeInclusive;
 use std::sync::LazyLock;
 
 /// Characters of a card number.
@@ -276,20 +275,19 @@ impl CardFormat {
             _ => true,
         };
         let others = other.beginnings();
-        looks_alike
-            && self.beginnings().iter().any(|own| others.iter().any(|other| own.start() <= other.end() && other.start() <= own.end()))
+        looks_alike && self.beginnings().iter().any(|own| others.iter().any(|other| own.0 <= other.1 && other.0 <= own.1))
     }
 
-    /// The values that the first field of a number can have. In the notations that have no fields, those of the whole number.
-    fn beginnings(&self) -> Vec<RangeInclusive<u128>> {
+    /// The least and the greatest values that the first field of a number can have. In the notations without fields, those of the number.
+    fn beginnings(&self) -> Vec<(u128, u128)> {
         let widths = self.widths();
-        let Some((first, others)) = widths.split_first() else { return vec![0..=u128::MAX] };
+        let Some((first, others)) = widths.split_first() else { return vec![(0, u128::MAX)] };
         let is_whole = matches!(self.listed_notation(), Notation::Decimal | Notation::Hexadecimal);
         let rest: u32 = if is_whole { others.iter().sum() } else { 0 };
         if self.facility.is_empty() {
-            return vec![0..=greatest(first + rest)];
+            return vec![(0, greatest(first + rest))];
         }
-        self.facility.iter().map(|facility| u128::from(*facility) << rest).map(|start| start..=start | greatest(rest)).collect()
+        self.facility.iter().map(|facility| u128::from(*facility) << rest).map(|least| (least, least | greatest(rest))).collect()
     }
 
     /// `None` for a serial number.
