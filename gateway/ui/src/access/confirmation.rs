@@ -19,12 +19,7 @@ const CONFIRMED: &str = "effects_confirmed";
 const FORM_LEN_MAX: usize = 2 * 1024 * 1024;
 
 pub async fn ask(client: Client, request: Request, next: Next) -> Response {
-    let text = |name: &str| request.headers().get(name).and_then(|value| value.to_str().ok());
-    let is_form = text("content-type").is_some_and(|kind| kind.starts_with("application/x-www-form-urlencoded"));
-    let is_small = text("content-length").and_then(|len| len.parse().ok()).is_none_or(|len: usize| len <= FORM_LEN_MAX);
-    // Scripts read their answers themselves.
-    let is_page = text("sec-fetch-mode").is_none_or(|mode| mode == "navigate");
-    if request.method().is_safe() || !is_form || !is_small || !is_page {
+    if !is_form_of_page(&request) {
         return next.run(request).await;
     }
     let (mut parts, body) = request.into_parts();
@@ -41,4 +36,13 @@ pub async fn ask(client: Client, request: Request, next: Next) -> Response {
     let response = next.run(Request::from_parts(parts, Body::from(body))).await;
     let Some(effects) = confirmation.get() else { return response };
     client.page("pages/access_confirm.html", json!({ "effects": effects, "fields": fields, "action": action })).await.into_response()
+}
+
+fn is_form_of_page(request: &Request) -> bool {
+    let text = |name: &str| request.headers().get(name).and_then(|value| value.to_str().ok());
+    let is_form = text("content-type").is_some_and(|kind| kind.starts_with("application/x-www-form-urlencoded"));
+    let is_small = text("content-length").and_then(|len| len.parse().ok()).is_none_or(|len: usize| len <= FORM_LEN_MAX);
+    // Scripts read their answers themselves.
+    let is_page = text("sec-fetch-mode").is_none_or(|mode| mode == "navigate");
+    !request.method().is_safe() && is_form && is_small && is_page
 }

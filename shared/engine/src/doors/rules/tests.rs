@@ -9,7 +9,7 @@ use crate::state::pending_change::Change;
 use crate::tests::harness::{Harness, json, named};
 use crate::{Accepted, ApplyContext, Command, FeedChange, FeedCommand, Reply, SiteCommand, State};
 use spalla_shared::erasure::Erasure;
-use spalla_shared::id::{Actor, DeviceId, GroupId};
+use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::resource::policy::PolicyMode;
 use spalla_shared::resource::{self, Resource, ResourceKey, ResourceKind};
 use spalla_shared::semantics::DOORS;

@@ -1,12 +1,11 @@
-//! Everything that access rules depend on, as it is or as it would be after a change. It borrows from the state and copies only the people
-//! who change.
+//! The rules with their doors and times, as they are or as they would be after a change, for four-eyes control. It borrows from the state.
 
 use crate::core::schedules::Hours;
 use crate::state::State;
 use crate::state::access_rules::RuleIndex;
 use crate::state::pending_change::Change;
 use spalla_shared::id::{DeviceId, SiteId};
-use spalla_shared::resource::{AccessRule, Area, HolidayCalendar, Person, Resource, ResourceKind, Schedule};
+use spalla_shared::resource::{AccessRule, Area, HolidayCalendar, Resource, ResourceKind, Schedule};
 use spalla_shared::time_zone::WallTime;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,14 +19,11 @@ pub(crate) struct View<'a> {
     calendars: BTreeMap<&'a str, &'a HolidayCalendar>,
     /// The names of the time zone and of the calendar.
     sites: BTreeMap<&'a str, (&'a str, Option<&'a str>)>,
-    /// Those that the change contains. `None`: deleted.
-    pub changed_people: BTreeMap<&'a str, Option<Person>>,
     pub index: Cow<'a, RuleIndex>,
 }
 
 /// When a rule applies in one building.
 pub(crate) struct Times<'a> {
-    pub deny: bool,
     /// Without the past.
     validity: Range<WallTime>,
     /// `None`: at all times.
@@ -46,7 +42,6 @@ impl<'a> View<'a> {
             schedules: declared.schedules.iter().map(|(name, schedule)| (&**name, &**schedule)).collect(),
             calendars: declared.calendars.iter().map(|(name, calendar)| (&**name, &**calendar)).collect(),
             sites: state.sites.iter().map(|(name, site)| (&**name, (&*site.time_zone, site.calendar()))).collect(),
-            changed_people: BTreeMap::new(),
             index: Cow::Borrowed(&state.index.rules),
         }
     }
@@ -59,18 +54,11 @@ impl<'a> View<'a> {
                 resources.iter().for_each(|resource| view.declare(resource));
                 is_index_outdated = resources.iter().any(|resource| matches!(resource, Resource::AccessRule(_) | Resource::Area(_)));
             }
-            Change::Members(change) => {
-                let people = change.people().filter_map(|id| state.people.get(id));
-                view.changed_people.extend(people.map(|person| (&*person.id, Some(change.applied_to(person)))));
-            }
             Change::Deletion(resource) if resource.kind == ResourceKind::AccessRule => {
                 is_index_outdated = view.rules.remove(&*resource.name).is_some();
             }
-            Change::Deletion(resource) if resource.kind == ResourceKind::Person => _ = view.changed_people.insert(&resource.name, None),
             // Nothing else can be deleted while a rule depends on it.
-            Change::Deletion(_) | Change::Flow { .. } | Change::Token(_) => {}
-            // These have no preview, and their gains need no view of people.
-            Change::Person(_) => {}
+            Change::Deletion(_) | Change::Flow { .. } | Change::Token(_) | Change::Members(_) | Change::Person(_) => {}
         }
         if is_index_outdated {
             view.index = Cow::Owned(RuleIndex::of(view.rules.values().copied(), view.areas.values().copied()));
@@ -88,15 +76,8 @@ impl<'a> View<'a> {
                 let kept = self.sites.get(&*site.name).and_then(|(_, calendar)| *calendar);
                 self.sites.insert(&site.name, (&site.time_zone, if site.holiday_calendar.is_some() { site.calendar() } else { kept }));
             }
-            Resource::Person(person) => {
-                self.changed_people.insert(&person.id, Some(person.with_kept_keys(self.state.people.get(&person.id))));
-            }
             _ => {}
         }
-    }
-
-    pub fn person(&self, id: &str) -> Option<&Person> {
-        self.changed_people.get(id).map_or_else(|| self.state.people.get(id), Option::as_ref)
     }
 
     pub fn doors(&self, rule: &'a AccessRule) -> BTreeSet<&'a DeviceId> {
@@ -138,7 +119,6 @@ impl<'a> View<'a> {
         let Range { start, end } = rule.validity();
         let is_local = schedule.is_some() || start > now || rule.valid_until.is_some();
         (now < end).then(|| Times {
-            deny: rule.deny,
             validity: start.max(now)..end,
             hours: schedule.map(|schedule| Hours { schedule, calendar, keeps_weekday: rule.deny }),
             zone: is_local.then_some(zone),
