@@ -46,6 +46,8 @@ async function addZigbeeDoor(id, title) {
   await page.fill("#title", title);
   await page.selectOption("#profile", "zigbee2mqtt-lock");
   await page.press("Add the device");
+  await page.fill("[name='profile.friendly_name']", name);
+  await page.press("Add the device");
   const [username, password] = await Promise.all([0, 1].map((at) => page.locator("dl.facts code").nth(at).textContent()));
   const client = await until("the bridge connects", () => mqtt.connectAsync({ host: "127.0.0.1", port: hospital.sites.mercy.mqtt, username, password }));
   const send = (topic, payload) => client.publishAsync(`zigbee2mqtt/${topic}`, JSON.stringify(payload), { qos: 1 });
