@@ -186,7 +186,7 @@ impl VisitForm {
     fn of_visitor(visit: &VisitRow) -> Self {
         let text = |text: &Option<String>| text.clone().unwrap_or_default();
         let person = visit.host.as_ref().filter(|host| !host.id.starts_with(spalla_shared::recipient::DUTY));
-        let host = person.map(|host| host.name.as_ref().map_or_else(|| host.id.clone(), |name| format!("{name} ({})", host.id)));
+        let host = person.map(|host| host.name.as_ref().map_or_else(|| host.id.clone(), |name| spalla_api::names::with_id(name, &host.id)));
         Self {
             site: text(&visit.site),
             name: visit.visitor.name.clone(),

@@ -82,9 +82,10 @@ pub fn is_comparable(name: &str) -> bool {
     forms(name).any(|form| fold(form).chars().all(is_known))
 }
 
-/// How a row shows somebody whose name is not unique. A field that asks for a person accepts this form.
+/// How a row shows somebody whose name is not unique. A field that asks for a person accepts this form. The id is added once.
 pub fn with_id(name: &str, id: &str) -> String {
-    format!("{name} ({id})")
+    let suffix = format!(" ({id})");
+    format!("{}{suffix}", name.strip_suffix(&suffix).unwrap_or(name))
 }
 
 /// Adds the id to each name that occurs more than once in a list.

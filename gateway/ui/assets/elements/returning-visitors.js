@@ -50,7 +50,7 @@ class ReturningVisitors extends HTMLElement {
       if (field) field.value = visitor[name] ?? "";
     }
     const field = this.field("host");
-    if (field && !field.value && host) field.value = `${host.name ?? host.id} (${host.id})`;
+    if (field && !field.value && host) field.value = `${(host.name ?? host.id).replace(` (${host.id})`, "")} (${host.id})`;
     this.field("name")?.focus();
     this.offer([]);
   }
