@@ -177,7 +177,7 @@ pub const DECLARED: &str = "
     CreateLoginCode SendLoginMail ExportPersonalData ErasePerson RemoveLogin EndSessions ListTokens CreateToken RemoveToken RenewToken
     PreviewErasure ShowPersonSources ChangePerson ShowSetup ShowChangeOver DeclineChangeOver ReadPeopleSheet ReadHolidayList ReadDoorSheet
     ShowHistory PruneHistory ConfirmArchive ChangeOrganisation SetLogo RemoveLogo TestPolicies
-    FindLogin ListOperations ShowDoorHistory ExportDoorHistory MakeRecording
+    FindLogin ListOperations PreviewGroupMembers ShowDoorHistory ExportDoorHistory MakeRecording
     ListConnections ShowConnection CheckConnection RunFeed ConfirmFeedDeletions ShowMail SetMailServer RemoveMailServer SendTestMail
     ListDocuments ShowSecret SetSecret ListBackups ShowSignOnClient
     ListServiceClients ShowServiceClient AddServiceClient ChangeServiceClientLogin ListWebhooks";

@@ -1,6 +1,6 @@
 //! Who may open which door, what a change would do to that, and who has passed or was refused.
 
-use super::rules::Titled;
+use super::rules::{GroupMembersChange, Titled};
 use crate::Access::{Needs, NeedsEither};
 use crate::content::Yaml;
 use crate::{Page, Read, Scope, Time, endpoints};
@@ -38,6 +38,16 @@ endpoints! {
         body: Yaml,
         response: Read<AccessPreview>,
         errors: { 400: "What `apply` would refuse", 409: "The resource in `delete` is in use" },
+        access: Needs(Verb::People, Scope::Mesh),
+    }
+
+    /// The same for a change of the members of an access group.
+    PreviewGroupMembers {
+        route: POST "/api/v1/access-groups/{name}/members/preview",
+        path: { name: String },
+        body: GroupMembersChange,
+        response: Read<AccessPreview>,
+        errors: { 400: "A person to add is not declared, or has left", 404: "No such group" },
         access: Needs(Verb::People, Scope::Mesh),
     }
 

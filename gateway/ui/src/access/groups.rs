@@ -10,6 +10,7 @@ use axum::extract::{Form, Path, Query};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
 use serde_json::{Value, json};
+use spalla_api::access::answers::PreviewGroupMembers;
 use spalla_api::access::rules::{
     AccessGroupQuery, AccessRuleQuery, ChangeGroupMembers, GroupMembersChange, ListAccessGroups, ListAccessRules, ListGroupMembers,
 };
@@ -85,6 +86,10 @@ async fn change_members(client: Client, Path(name): Path<String>, Form(typed): F
             Ok(person) => body.add.push(person.id),
             Err(why) => return refuse("unknown", json!({ "name": text, "why": why })).await,
         }
+    }
+    // The change itself reports what is wrong with it.
+    if let Ok(preview) = client.call_optional(PreviewGroupMembers { name: name.clone(), body: body.clone() }).await {
+        client.confirm(preview.data.effects)?;
     }
     match client.call(ChangeGroupMembers { name: name.clone(), body }).await {
         Ok(result) => {

@@ -5,16 +5,19 @@ use super::titles::{self, position, titled};
 use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
 use crate::declare::deploy::in_background;
-use spalla_api::access::answers::{AccessChangeRow, AccessPreview, AccessPreviewQuery, PreviewAccess};
+use spalla_api::access::answers::{AccessChangeRow, AccessPreview, AccessPreviewQuery, PreviewAccess, PreviewGroupMembers};
 use spalla_api::access::rules::Titled;
 use spalla_api::content::Yaml;
 use spalla_api::{ApiError, Read};
 use spalla_engine::core::permission;
 use spalla_engine::declare::change_control::required_approvals;
 use spalla_engine::declare::{references, validation};
+use spalla_engine::doors::rules::members;
 use spalla_engine::evaluator::preview::{self, Difference, Doors, Preview};
+use spalla_engine::state::access_rules::MembersChange;
 use spalla_engine::state::pending_change::Change;
 use spalla_engine::{Command, State};
+use spalla_shared::id::{Actor, PersonId};
 use spalla_shared::resource::policy::PolicyMode;
 use spalla_shared::resource::{self, ResourceKey, ResourceKind};
 use std::collections::BTreeSet;
@@ -25,7 +28,7 @@ use tokio::sync::Semaphore;
 static PREVIEWS: Semaphore = Semaphore::const_new(2);
 
 pub fn routes() -> Routes {
-    Routes::default().serve(show)
+    Routes::default().serve(show).serve(show_members)
 }
 
 async fn show(
@@ -33,16 +36,41 @@ async fn show(
     principal: Principal,
     PreviewAccess { query, body: Yaml(text) }: PreviewAccess,
 ) -> Result<Read<AccessPreview>, ApiError> {
+    let (by, delete) = (principal.actor.clone(), query.delete.clone());
+    work_out(app, by, query, move |mesh| match &delete {
+        Some(_) if !text.trim().is_empty() => Err(ApiError::invalid("give documents or `delete`, not both")),
+        Some(resource) => deletion(mesh, resource),
+        None => declaration(mesh, &principal, &text),
+    })
+    .await
+}
+
+async fn show_members(
+    app: App,
+    principal: Principal,
+    PreviewGroupMembers { name, body }: PreviewGroupMembers,
+) -> Result<Read<AccessPreview>, ApiError> {
+    let [add, remove] = [body.add, body.remove].map(|ids| ids.iter().map(|id| PersonId::from(id.trim())).collect());
+    let change = MembersChange { group: name.into(), add, remove };
+    work_out(app, principal.actor, AccessPreviewQuery::default(), move |mesh| {
+        members::check(mesh, &change)?;
+        Ok(Change::Members(change))
+    })
+    .await
+}
+
+async fn work_out(
+    app: App,
+    by: Actor,
+    query: AccessPreviewQuery,
+    read_change: impl FnOnce(&State) -> Result<Change, ApiError> + Send + 'static,
+) -> Result<Read<AccessPreview>, ApiError> {
     let permit = PREVIEWS.acquire().await.ok();
     in_background(move || -> Result<Read<AccessPreview>, ApiError> {
         let _permit = permit;
         let mesh = app.group.state().read();
-        let change = match &query.delete {
-            Some(_) if !text.trim().is_empty() => return Err(ApiError::invalid("give documents or `delete`, not both")),
-            Some(resource) => deletion(&mesh, resource)?,
-            None => declaration(&mesh, &principal, &text)?,
-        };
-        let preview = preview::of_change(&mesh, &change, &principal.actor, app.group.time_of_day().now);
+        let change = read_change(&mesh)?;
+        let preview = preview::of_change(&mesh, &change, &by, app.group.time_of_day().now);
         Ok(app.read(answer(&mesh, &change, &preview, &query)?))
     })
     .await
