@@ -15,6 +15,8 @@ const COMMON_WORDS: [&str; 7] = ["true", "false", "null", "on", "off", "http", "
 const SECRET_FIELDS: [&str; 10] = ["auth", "badge", "card", "cookie", "pass", "pin", "secret", "session", "token", "uid"];
 /// Of ONVIF, whose values are the maker's names of things.
 const PUBLIC_FIELDS: [&str; 3] = ["Topic", "@Name", "@PropertyOperation"];
+/// In lower case. A short number in them is a code of the vendor, which matters most if the definition lacks it.
+const CODE_FIELDS: [&str; 8] = ["errorcode", "event", "event_type_id", "major", "majoreventtype", "minor", "statuscode", "subeventtype"];
 /// Parts of a definition that have made-up people.
 const PROSE_FIELDS: [&str; 4] = ["description", "example", "examples", "title"];
 
@@ -59,7 +61,8 @@ impl Redactor {
                 Value::array(items.iter().map(|item| self.value(item, if are_bytes { Keep::Nothing } else { keep })).collect())
             }
             Value::Object(fields) => {
-                let fields = fields.iter().map(|(name, value)| (self.field_name(name), self.value(value, of_field(name, value, keep))));
+                let fields =
+                    fields.iter().map(|(name, value)| (self.field_name(name, value), self.value(value, of_field(name, value, keep))));
                 Value::object(fields.collect::<Vec<_>>())
             }
         }
@@ -105,8 +108,9 @@ impl Redactor {
         self.known.contains(word)
     }
 
-    fn field_name(&mut self, name: &str) -> String {
-        if is_field_name(name) { name.into() } else { self.text(name, Keep::KnownWordsAndNumbers) }
+    fn field_name(&mut self, name: &str, value: &Value) -> String {
+        // Objects are also listed by the names of people.
+        if is_field_name(name) && value.as_object().is_none() { name.into() } else { self.text(name, Keep::KnownWordsAndNumbers) }
     }
 
     /// A number keeps its length and its separators.
@@ -128,15 +132,21 @@ fn of_field(name: &str, value: &Value, outer: Keep) -> Keep {
         true if has_fields => Keep::KnownWords,
         true => Keep::Nothing,
         false if PUBLIC_FIELDS.contains(&name) && outer == Keep::KnownWordsAndNumbers => Keep::Everything,
+        false if CODE_FIELDS.contains(&&*name.to_lowercase()) && is_code(value) => Keep::Everything,
         false => outer,
     }
+}
+
+fn is_code(value: &Value) -> bool {
+    let code = value.get("code").filter(|_| value.as_object().is_some_and(|fields| fields.len() == 1)).unwrap_or(value);
+    matches!(code, Value::Int(_) | Value::String(_)) && code.to_text().parse::<u16>().is_ok()
 }
 
 fn is_of_word(c: char) -> bool {
     c.is_ascii_alphanumeric() || !c.is_ascii()
 }
 
-/// Not an address, a number or a person's name that is used as a key.
+/// Not an address, a number or a full name that is used as a key.
 fn is_field_name(name: &str) -> bool {
     let name = name.trim_start_matches(['@', '#', '$']);
     let is_plain = name.chars().all(|c| c.is_ascii_alphanumeric() || "_-:".contains(c));
@@ -186,6 +196,8 @@ mod tests {
             (r#"{"who": "Vera"}"#, "Vera"),
             (r#"{"who": "王芳"}"#, "王"),
             (r#"{"vera@example.com": 1}"#, "vera"),
+            (r#"{"Maria": {"on": true}}"#, "Maria"),
+            (r#"{"event": {"code": 4711, "user": "Vera"}}"#, "4711"),
             (r#"{"4711815": 1}"#, "4711815"),
             (r#"{"pin": 4097}"#, "4097"),
             (r#"{"password": "unlocked"}"#, "unlocked"),
@@ -211,6 +223,8 @@ mod tests {
         let json = r#"[{"at": "2027-03-01T08:15:00+01:00", "id": 52817, "type": 4097}, "52817", "<Door n=\"2\">unlocked by Jo</Door>"]"#;
         let expected = r#"[{"at":"2026-01-01T08:15:00+01:00","id":10001,"type":4097},"10001","<Door n=\"2\">unlocked x2 x3</Door>"]"#;
         assert_eq!(redacted(json, Keep::KnownWordsAndNumbers), expected);
+        let codes = r#"[{"minor":999},{"event_type_id":{"code":"4102"}}]"#;
+        assert_eq!(redacted(codes, Keep::KnownWordsAndNumbers), codes);
     }
 
     #[test]

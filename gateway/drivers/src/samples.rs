@@ -12,9 +12,8 @@ use spalla_shared::value::Value;
 
 pub fn redact(protocol: Protocol, Sample { about, content }: &Sample, redactor: &mut Redactor) -> Value {
     match protocol {
-        // Only the registers of the profile are read, and none is a credential.
-        Protocol::Modbus => content.clone(),
-        Protocol::Osdp => Value::from(hex::encode(osdp::redact_sample(&bytes(content)))),
+        // No register of a profile is a credential, and the channel of OSDP has redacted its replies.
+        Protocol::Modbus | Protocol::Osdp => content.clone(),
         Protocol::Sia => Value::from(sia::redact_sample(about, &content.to_text())),
         Protocol::Onvif | Protocol::Zkteco => redactor.value(content, Keep::KnownWordsAndNumbers),
     }
@@ -51,17 +50,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn cards_keys_and_names_leave_the_binary_protocols() {
-        for (protocol, sent, expected) in [
-            (Protocol::Osdp, "5000011a00bd88ebc0", "5000011a0000000000"),
-            (Protocol::Osdp, "510000023437", "510000023030"),
-            (Protocol::Osdp, "530005343731310d", "530005303030300d"),
-            (Protocol::Osdp, "490100", "490100"),
-            (Protocol::Osdp, "57c0ffee", "57000000"),
-            (Protocol::Sia, "Nri1^Vera^/CL7|AVogel", "Nri1^xxxx^/CL7|xxxxxx"),
-            (Protocol::Sia, "Vera 4711", "xxxx xxxx"),
-        ] {
-            assert_eq!(redact(protocol, &Sample::new("SIA-DCS", sent), &mut Redactor::new(&Value::Null)), Value::from(expected));
+    fn names_leave_the_message_of_an_alarm_panel() {
+        for (sent, expected) in [("Nri1^Vera^/CL7|AVogel", "Nri1^xxxx^/CL7|xxxxxx"), ("Vera 4711", "xxxx xxxx")] {
+            assert_eq!(redact(Protocol::Sia, &Sample::new("SIA-DCS", sent), &mut Redactor::new(&Value::Null)), Value::from(expected));
         }
     }
 }

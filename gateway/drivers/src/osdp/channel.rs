@@ -1,6 +1,6 @@
 //! The Secure Channel to one peripheral. A [`Channel`] exists only after both sides have proved that they have the key.
 
-use super::messages::{BUSY, Capabilities, Message, NAK, Reply};
+use super::messages::{BUSY, Capabilities, Message, NAK, Reply, redacted};
 use crate::bus::Line;
 use ::osdp::packet::{Address, ControlByte, CtrlFlags, PacketBuilder, ParsedPacket, Scb, ScsType, Sqn};
 use ::osdp::reply::CCrypt;
@@ -27,7 +27,7 @@ pub(super) struct Channel {
     /// Only this frame can be sent until it is answered. By its sequence number, the peripheral executes it at most once.
     pending: Option<Pending>,
     pub capabilities: Capabilities,
-    /// Code and data of the reply that was answered last, for whoever takes it.
+    /// Code and data of the reply that arrived last, without cards and keys, for a recording.
     pub reply: Vec<u8>,
 }
 
@@ -106,7 +106,7 @@ impl Channel {
                 let Ok(data) = unseal(&mut self.session, &packet, &frame) else { return Exchange::Lost };
                 let answered = Exchange::Answered(Reply::read(packet.code, &data), pending.code, pending.since);
                 (self.pending, self.sequence) = (None, self.sequence.next());
-                self.reply = [&[packet.code][..], &data].concat();
+                self.reply = redacted(&[&[packet.code][..], &data].concat());
                 return answered;
             }
             Err(_) => pending.timeouts += 1,

@@ -116,6 +116,17 @@ impl Reply {
     }
 }
 
+/// Of a card and of keys, only the length stays. `reply`: its code, then its data.
+pub(super) fn redacted(reply: &[u8]) -> Vec<u8> {
+    let redact = |(at, byte): (usize, &u8)| match (reply[0], at) {
+        (_, 0) | (0x40 | 0x41 | 0x48..=0x4b, _) | (0x50, ..=4) | (0x51, ..=3) | (0x53, ..=2) => *byte,
+        (0x53, _) if matches!(byte, b'\r' | b'#' | b'*' | 0x7f) => *byte,
+        (0x51 | 0x53, _) => b'0',
+        _ => 0,
+    };
+    reply.iter().enumerate().map(redact).collect()
+}
+
 /// A reader pads the last byte; the gateway wants one number, padded at its beginning.
 fn bits(bytes: &[u8], len: u16) -> Option<Value> {
     let (bytes, padding) = (bytes.get(..len.div_ceil(8).into()).filter(|bytes| !bytes.is_empty())?, (8 - len % 8) % 8);
@@ -156,6 +167,19 @@ impl Capabilities {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn cards_keys_and_unknown_data_leave_a_reply() {
+        for (sent, expected) in [
+            ("5000011a00bd88ebc0", "5000011a0000000000"),
+            ("510000023437", "510000023030"),
+            ("530005343731310d", "530005303030300d"),
+            ("490100", "490100"),
+            ("57c0ffee", "57000000"),
+        ] {
+            assert_eq!(hex::encode(redacted(&hex::decode(sent).unwrap())), expected);
+        }
+    }
 
     #[test]
     fn the_bits_of_a_card_become_one_number_and_a_short_frame_is_no_card() {

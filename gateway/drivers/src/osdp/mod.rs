@@ -20,17 +20,6 @@ use spalla_shared::value::Value;
 /// The key of a reader in install mode. The standard publishes it.
 pub const DEFAULT_KEY: [u8; 16] = ::osdp::secure::SCBK_D;
 
-/// Of a card and of keys, only the length stays. `reply`: its code, then its data.
-pub(crate) fn redact_sample(reply: &[u8]) -> Vec<u8> {
-    let redact = |(at, byte): (usize, &u8)| match (reply[0], at) {
-        (_, 0) | (0x40 | 0x41 | 0x48..=0x4b, _) | (0x50, ..=4) | (0x51, ..=3) | (0x53, ..=2) => *byte,
-        (0x53, _) if matches!(byte, b'\r' | b'#' | b'*' | 0x7f) => *byte,
-        (0x51 | 0x53, _) => b'0',
-        _ => 0,
-    };
-    reply.iter().enumerate().map(redact).collect()
-}
-
 pub(crate) fn read_sample(reply: &[u8]) -> Option<Value> {
     let (code, data) = reply.split_first()?;
     let (name, value) = match Reply::read(*code, data) {
