@@ -44,4 +44,6 @@ async fn an_unknown_report_is_shown_until_it_has_a_meaning_and_a_passage_needs_a
     until("the site knows the meaning", async || device.publish_event("lid", &body).await.ok()).await;
     until("the guards have the alarm", async || api.get("/sites/hq/alarms").await.text.contains("tampered").then_some(())).await;
     assert!(device.publish_event("iris", &body).await.is_err());
+    let silenced = emil.submit(page, form, &[("code", "event/lid"), ("treat_as", "nothing")]).await;
+    assert_eq!(silenced.location, format!("{page}?done=settings-pending"));
 }

@@ -11,25 +11,25 @@ const REPEAT_DELAY: Duration = Duration::from_secs(1);
 pub(super) struct Pulse {
     /// It outlasts a session.
     off_at: Option<Instant>,
-    /// As commanded or reported last.
-    is_on: bool,
+    /// A mode has switched the output on.
+    is_held: bool,
 }
 
 impl Pulse {
     /// Call it before the command is sent. A pulse does not end a mode that holds the output.
     pub fn command(&mut self, command: &CommandSpec, now: Instant) {
-        let is_held = self.is_on && self.off_at.is_none();
-        self.off_at = match command.bound {
-            Some(Bound::Device { pulse_ms }) if !is_held => Some(now + Duration::from_millis(pulse_ms)),
-            _ => None,
+        (self.off_at, self.is_held) = match (command.class, &command.bound) {
+            (CommandClass::Opening, Some(Bound::Device { pulse_ms })) if !self.is_held => {
+                (Some(now + Duration::from_millis(*pulse_ms)), false)
+            }
+            (CommandClass::Opening, _) => (None, true),
+            _ => (Some(now + REPEAT_DELAY), false),
         };
-        self.is_on = command.class == CommandClass::Opening;
     }
 
     pub fn report(&mut self, is_on: bool) {
-        self.is_on = is_on;
         if !is_on {
-            self.off_at = None;
+            *self = Self::default();
         }
     }
 
@@ -61,6 +61,12 @@ mod tests {
         assert_eq!([2, 3, 3, 4].map(|seconds| pulse.take_end(at(seconds))), [false, true, false, true]);
         pulse.report(false);
         assert!(!pulse.take_end(at(9)));
+        // It was on when the gateway started, and then a command to lock is lost.
+        pulse.report(true);
+        pulse.command(&unlock, at(10));
+        assert!(pulse.take_end(at(13)));
+        pulse.command(&serde_json::from_str(r#"{"class": "securing", "ack": "done"}"#).unwrap(), at(13));
+        assert!(pulse.take_end(at(14)));
         for commands in [[&unlock, &release], [&release, &unlock]] {
             let mut pulse = Pulse::default();
             for command in commands {

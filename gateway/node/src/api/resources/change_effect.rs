@@ -192,7 +192,7 @@ fn sentence(kind: GainKind, gain: &ChangeGain) -> String {
         GainKind::Demand => format!("{who} demands a PIN or a second person at fewer times."),
         GainKind::Exit => format!("{who} becomes an exit: it opens for every known badge, also in a lockdown."),
         GainKind::CardFormat => format!("{who} reads cards in another way, so other cards can count as yours."),
-        GainKind::Codes => format!("Other reports of {who} count as a passage, an exit or an emergency: {what}."),
+        GainKind::Codes => format!("Other reports of {who} count as a passage, an exit or an alarm: {what}."),
         GainKind::Wiring => format!("{who} sends or receives other messages, which can open doors."),
         GainKind::DeviceGroup => format!("{who} joins groups that flows and clients can use: {what}."),
         GainKind::Emergency => format!("With this change of {who}, doors may act differently in a fire or a lockdown."),

@@ -1,4 +1,4 @@
-//! Changes of `treat_as` after which other reports count as a passage or a fire, or no longer do.
+//! Changes of `treat_as` after which other reports count as a passage or a fire, or an alarm is no longer raised.
 
 use crate::state::State;
 use crate::state::gain::{Gain, GainKind, Named};
@@ -19,11 +19,11 @@ fn of_device(state: &State, device: &Device) -> Option<Gain> {
     let mut changed = Vec::new();
     for code in codes {
         let (old, new) = (before(code), device.treat_as.get(code));
-        let counts = |treatment: Option<&Arc<str>>| {
-            let meaning = treatment.map_or_else(|| listed(state, device, code), |name| Meaning::of(name));
-            meaning.names.iter().any(|name| is_decisive(state, device, name))
-        };
-        if old != new && (counts(old) || counts(new)) {
+        let names = |treatment: Option<&Arc<str>>| treatment.map_or_else(|| listed(state, device, code), |name| Meaning::of(name)).names;
+        let (old_names, new_names) = (names(old), names(new));
+        let is_alarm = |name: &str| state.profiles.get(&device.profile).is_some_and(|profile| profile.is_alarm(name));
+        let is_silenced = old_names.iter().any(|name| is_alarm(name) && !new_names.contains(name));
+        if old != new && (is_silenced || old_names.iter().chain(&new_names).any(|name| is_decisive(state, device, name))) {
             changed.push(Named::Plain(new.map_or_else(|| code.clone(), |name| format!("{code} → {name}").into())));
         }
     }
