@@ -71,3 +71,18 @@ test("a guard reads the reports of a panel, for which no one has edited a file",
     return (await guard.innerText("#device-events")).includes("Burglary");
   });
 });
+
+test("an installer gives an unknown code of the panel a meaning", async () => {
+  const panel = createSocket("udp4").unref();
+  await until("the code is shown", async () => {
+    panel.send('\nFD650020"SIA-DCS"0002L0#1234[#1234|NQZ1]\r', 12300, "127.0.0.1");
+    await page.goto("/devices/soho/panel");
+    return (await page.innerText("#device-codes")).includes("QZ");
+  });
+  await page.getByLabel("Treat QZ as").selectOption({ label: "Tampering" });
+  await screenshot(page, "drivers-codes");
+  await page.getByRole("button", { name: "Set meaning" }).first().click();
+  await page.getByText("Treated as: Tampering").waitFor();
+  await page.getByRole("button", { name: "Take back" }).click();
+  await page.getByLabel("Treat QZ as").waitFor();
+});

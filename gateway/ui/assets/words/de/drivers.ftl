@@ -90,6 +90,7 @@ device-code-count = Meldungen: { $count }, die letzte { $time }
 device-code-choose = Behandeln als …
 device-code-treat = { $code } behandeln als
 device-code-treated = Behandelt als:
+device-code-set = Bedeutung festlegen
 device-code-undo = Zurücknehmen
 device-code-other = Anderer Code
 device-code-as-nothing = Nichts: ignorieren

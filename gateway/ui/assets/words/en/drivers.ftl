@@ -90,6 +90,7 @@ device-code-count = Reports: { $count }, the last one { $time }
 device-code-choose = Treat as …
 device-code-treat = Treat { $code } as
 device-code-treated = Treated as:
+device-code-set = Set meaning
 device-code-undo = Take back
 device-code-other = Another code
 device-code-as-nothing = Nothing: ignore it
