@@ -84,6 +84,7 @@ history-key-cards = Karten
 history-key-card = Karte
 history-key-state = Zustand
 history-key-pin-hash = PIN
+history-key-duress-hash = Bedrohungscode
 history-key-requires-pin = Verlangt eine PIN
 history-key-demands = Verlangt
 history-key-opens = Öffnet

@@ -84,6 +84,7 @@ history-key-cards = Cards
 history-key-card = Card
 history-key-state = State
 history-key-pin-hash = PIN
+history-key-duress-hash = Duress code
 history-key-requires-pin = Requires a PIN
 history-key-demands = Demands
 history-key-opens = Opens
