@@ -21,6 +21,7 @@ before(async () => {
   for (const [title, door, owner] of [["Pharmacy", PHARMACY, "Pharmacist"], ["Ward", WARD, "Sister"]]) {
     await addRole(olive, owner, ["view", "approve"]);
     await olive.open("/settings/areas/new");
+    await olive.locator("details:has(#owner_role) > summary").click();
     await enter(olive, { title, doors: [door], owner_role: owner.toLowerCase() });
     await send(olive, "Save");
   }
