@@ -38,7 +38,7 @@ pub const DOORS_MAX: usize = 300;
 /// The fields of a list of doors, and the headings that installers give them.
 pub const DOOR_COLUMNS: [(&str, &str); 8] = [
     ("title", "Door|Door name|Name|Title|Description|Opening|Tür|Türname|Türbezeichnung|Bezeichnung"),
-    ("number", "Door number|Door no|Door #|Door ID|ID|Number|No|Mark|Türnummer|Tür-Nr|Nummer|Nr"),
+    ("number", "Door number|Door no|Door ID|ID|Number|No|Mark|Türnummer|Tür-Nr|Nummer|Nr"),
     ("site", "Building|Site|Gebäude|Standort"),
     ("zone", "Zone|Floor|Level|Etage|Geschoss"),
     ("lock", "Lock|Lock type|Locking device|Strike|Schloss|Schlosstyp|Türöffner"),

@@ -112,11 +112,23 @@ fn holiday(row: &Row, month_first: Option<bool>) -> Result<Holiday, String> {
         to: time("to").transpose()?,
         title: row.line("title").unwrap_or_default().chars().take(TITLE_LEN_MAX).collect::<String>().into(),
     };
+    // An export of a calendar ends a whole day at midnight of the next.
+    holiday.from.take_if(|from| from.0 == 0);
+    if holiday.to.take_if(|to| to.0 == 0).is_some() {
+        holiday.until = holiday.until.map(|last| if last > holiday.date { day_before(&last).into() } else { last });
+    }
     holiday.until = holiday.until.filter(|last| *last != holiday.date);
+    if holiday.until.is_some() && holiday.from.or(holiday.to).is_some() {
+        return Err("it lasts several days and has a time; enter its half days and its whole days apart".into());
+    }
     match holiday.fault() {
         Some((_, problem, fix)) => Err(format!("{problem}; {fix}")),
         None => Ok(holiday),
     }
+}
+
+fn day_before(day: &str) -> String {
+    day.parse::<jiff::civil::Date>().and_then(jiff::civil::Date::yesterday).map_or_else(|_| day.to_owned(), |day| day.to_string())
 }
 
 /// `13:00`, `13:00:00` or `1:00 PM`.
@@ -140,11 +152,13 @@ mod tests {
             ("Datum;Feiertag;Geschlossen ab\n24.12.2027;Heiligabend;12:00\n01.05.2027;Mai;", "2027-12-24@12:00 2027-05-01", ""),
             ("Date,Name,Closes at\nFourth Thursday in November,Thanks,1:00 PM", "fourth thursday of november@13:00", ""),
             ("Date,Name\n3/4/2027,Unclear\n2027-12-25,Christmas", "2027-12-25", "row 2: either number"),
+            ("Subject,Start Date,Start Time,End Date,End Time\nX,12/25/2027,12:00:00 AM,12/26/2027,12:00:00 AM", "2027-12-25", ""),
+            ("Date,Last day,Closed from\n2027-12-24,2027-12-26,12:00", "", "row 2: it lasts several days"),
             ("Date,Name\nsoon,Diwali", "", "row 2: `soon` is no day"),
         ] {
             let list = holidays(Bytes::from(text), &today).unwrap();
             let short = |holiday: &Holiday| {
-                let day = holiday.rule.map_or_else(|| holiday.date.to_string(), String::from);
+                let day = holiday.rule.map_or_else(|| format!("{}{}", holiday.date, holiday.until.as_deref().unwrap_or("")), String::from);
                 holiday.from.map_or_else(|| day.clone(), |from| format!("{day}@{from}"))
             };
             assert_eq!(list.holidays.iter().map(short).collect::<Vec<_>>().join(" "), expected, "{text}");
