@@ -61,9 +61,9 @@ async function openHistory(door) {
 test("a PIN that no one has is demanded only after the form has said who is shut out", async () => {
   await staff.opens(PHARMACY, "6002", "Agnes Agency");
   const olive = company.operator;
-  await olive.open(`/access/card-formats/${PHARMACY}-reader`);
+  await olive.open(`/doors/${PHARMACY}/control`);
   await olive.evaluate(() => Object.assign(globalThis, { showsEffects: true }));
-  await olive.check("[name=requires_pin]");
+  await olive.selectOption("#card_and_pin", { label: "Always" });
   await olive.press("Save");
   const effects = await olive.innerText("#effects");
   assert.match(effects, /No one can enter: Pharmacy door[^]*2 people lose access: Pharmacy door[^]*Agnes Agency[^]*A PIN is needed/);
@@ -71,8 +71,8 @@ test("a PIN that no one has is demanded only after the form has said who is shut
   await olive.press("Make the change");
   await staff.saved();
   await staff.show(PHARMACY, "6001", /Refused: Nora Diaz/);
-  await olive.open(`/access/card-formats/${PHARMACY}-reader`);
-  await olive.uncheck("[name=requires_pin]");
+  await olive.open(`/doors/${PHARMACY}/control`);
+  await olive.selectOption("#card_and_pin", "");
   await olive.press("Save");
   await staff.saved();
 });
@@ -106,7 +106,7 @@ test("the auditor sees who entered, who could have, and who changed that, also a
   assert.deepEqual(others, []);
   const changes = (await rows("changes")).join("\n");
   assert.match(changes, /Person Agnes Agency: changed by Phil Okafor \(through a flow\) Groups: − Medicines/);
-  assert.match(changes, /Reader at Pharmacy door: changed by Olive.* Requires a PIN: Yes → No\n.* Requires a PIN: \+ Yes/);
+  assert.match(changes, /Device Pharmacy door: changed by olive.* Demands: − card and pin\n.* Demands: \+ card and pin/);
   assert.doesNotMatch(changes, /Paul Reed|Care/);
 
   const [download] = await Promise.all([aldo.waitForEvent("download"), aldo.follow("CSV")]);

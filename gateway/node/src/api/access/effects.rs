@@ -108,7 +108,10 @@ fn sentence(effect: &AccessEffect) -> String {
 fn period_text(period: &AccessPeriod) -> String {
     match (period.from.as_deref(), period.until.as_deref()) {
         (Some(from), _) if period.is_whole_day => format!("on {}", from.split('T').next().unwrap_or(from)),
-        (Some(from), Some(until)) => format!("from {from} until {until}"),
+        (Some(from), Some(until)) => match from.split_once('T').zip(until.split_once('T')) {
+            Some(((day, start), (last_day, end))) if day == last_day => format!("on {day} from {start} until {end}"),
+            _ => format!("from {from} until {until}"),
+        },
         (Some(from), None) => format!("from {from} on"),
         (None, until) => format!("until {}", until.unwrap_or("further notice")),
     }
