@@ -46,10 +46,10 @@ impl Search {
             let is_long = || word.chars().count() >= INNER_LEN_MIN && !word.contains(|letter: char| letter.is_ascii_digit());
             begins_a_word(reading, word) || (may_be_inside && reading.contains(word.as_str()) && is_long())
         };
-        // Two transliterations are never compared: whoever types 李丽 does not mean 李力.
+        // Two transliterations are never compared: whoever types 李丽 does not mean 李力. One letter of one says nothing.
         let is_found = |word: &Readings| {
             word.own.iter().any(|word| text.own.iter().chain(&text.transliterated).any(|reading| is_in(reading, word)))
-                || word.transliterated.iter().any(|word| !word.is_empty() && text.own.iter().any(|reading| is_in(reading, word)))
+                || word.transliterated.iter().any(|word| word.len() > 1 && text.own.iter().any(|reading| is_in(reading, word)))
         };
         (!self.words.is_empty() && self.words.iter().all(is_found)) || self.joined.as_ref().is_some_and(is_found)
     }

@@ -84,6 +84,7 @@ fn a_search_finds_parts_of_a_name_and_little_else() {
         ("Guest 1", "Guest 21", false),
         ("p1@example.com", "p10@example.com", false),
         ("?", "Kai", false),
+        ("طا", "Thomas", false),
     ] {
         assert_eq!(Search::new(typed).finds(text), is_found, "{typed} in {text}");
     }
