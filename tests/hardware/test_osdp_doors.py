@@ -1,7 +1,7 @@
 """Cards, PINs, inputs and modes at doors with OSDP readers, against libosdp."""
 
 from doors import CARD, KEY, DoorCase, wiegand
-from harness import free_port, until
+from harness import device, free_port, until
 
 
 def corporate_1000():
@@ -45,6 +45,30 @@ class Doors(DoorCase):
         self.assertEqual(self.present("vault", bus, f"0 card {CARD}", "0 keys 0739184652#"), "granted")
         self.await_pulses(bus, 1)
         self.assertEqual(self.gateway.files_with(b"073918465"), [])
+
+    def test_an_output_without_a_timer_needs_another_bound_and_an_unused_input_gets_a_meaning(self):
+        bus, gateway = self.counterpart("osdp_bus.py", "serial", f"{KEY}-untimed"), self.gateway
+        self.declare("shed", bus)
+        gateway.cli("device", "secret", "hq/shed", stdin=KEY)
+        gateway.await_status("no-timer", "shed")
+        unlock = {"class": "opening", "expiry_ms": 3000, "bound": {"device": {"pulse_ms": 1000}}, "ack": "done"}
+        lock = {"id": "lock", "type": "lock", "fail_mode": "secure", "state": {"lock": {}}, "commands": {"unlock": unlock}}
+        driver = {"protocol": "osdp", "bounded_by": {"setting": "timer relay K1"}}
+        gateway.apply({"kind": "profile", "name": "bounded", "version": 1, "capabilities": [lock], "driver": driver})
+        gateway.apply(device("shed", "bounded", {"port": bus.port, "address": 0, "baud": self.baud}, egress="mechanical"))
+        self.await_door("shed")
+        gateway.await_mirror()
+        self.assertEqual(self.present("shed", bus, f"0 card {CARD}"), "granted")
+        until(lambda: [order["control"] for order in bus.having(command="Output")][:2] == [2, 1], "the output goes on, then off")
+        gateway.await_reading("shed", "lock", "locked")
+
+        bus.do("0 input 1 1")
+        until(lambda: "input/1" in str(gateway.api("GET", "/devices/hq/shed-reader")["telemetry"]), "the input is counted")
+        self.declare("shed", bus, profile="bounded", treat_as={"input/1": "tampered"})
+        for cable, status in [("cut", "no-answer"), ("good", "online")]:
+            bus.do(f"0 cable {cable}")
+            gateway.await_status(status, "shed-reader")
+        until(lambda: gateway.alarms("shed-reader") == {"tampered": 1}, "the alarm that is on after the reconnection")
 
     def test_contact_exit_button_tamper_and_modes(self):
         bus, gateway = self.counterpart("osdp_bus.py", "serial", KEY), self.gateway

@@ -1,6 +1,7 @@
 """Readers of libosdp on one bus, each with a keypad, a timed relay and two inputs.
 
-usage: osdp_bus.py (serial | TCP-PORT) READER...   one for each address from 0: a key in hexadecimal, `install` or `plain`
+usage: osdp_bus.py (serial | TCP-PORT) READER...   one for each address from 0: a key in hexadecimal, `install` or `plain`.
+       With `-untimed` after it, the relay has no timer
 input: ADDRESS and `card BITS`, `keys 1234#`, `input NUMBER STATE`, `tamper STATE`, `cable (good | cut | noisy)`, or `lose COUNT` for the
        next replies to output commands
 output: JSON lines with the port, each command that a reader executes, and each input that is done
@@ -33,10 +34,11 @@ class Reader(osdp.Channel):
     def __init__(self, address, mode):
         self.address, self.frames, self.cable, self.losses, self.is_output = address, queue.Queue(), "good", 0, False
         self.inputs, self.local, self.is_held, self.pulse_end = bytearray(2), bytearray(2), False, 0
+        mode, is_untimed, _ = mode.partition("-untimed")
         flags = {"install": [osdp.LibFlag.InstallMode], "plain": []}
         key = None if mode in flags else bytes.fromhex(mode)
         info = osdp.PDInfo(address, self, scbk=key, flags=flags.get(mode, [osdp.LibFlag.EnforceSecure]))
-        parts = [(Capability.OutputControl, 4, 1), (Capability.ContactStatusMonitoring, 1, 2)]
+        parts = [(Capability.OutputControl, 1 if is_untimed else 4, 1), (Capability.ContactStatusMonitoring, 1, 2)]
         parts += [(Capability.LEDControl, 4, 1), (Capability.AudibleControl, 2, 1)]
         self.device = osdp.PeripheralDevice(info, osdp.PDCapabilities(parts), log_level=osdp.LogLevel(0), command_handler=self.execute)
         self.device.start()

@@ -291,7 +291,8 @@ impl Session {
         if self.empty_at.is_some() && self.status_at <= now {
             self.status_at = now + STATUS_INTERVAL;
             for wiring in members.iter().filter(|member| member.reporter.is_connected()).map(|member| member.wiring) {
-                let inputs = wiring.inputs().next().map(|_| INPUT_STATUS);
+                // Also those that no device uses: `treat_as` can make one an alarm.
+                let inputs = (self.channel.capabilities.inputs > 0).then_some(INPUT_STATUS);
                 self.queries.extend([Some(LOCAL_STATUS), inputs, wiring.output.map(|_| OUTPUT_STATUS)].into_iter().flatten());
             }
         }
