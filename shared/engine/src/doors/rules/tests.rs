@@ -326,6 +326,10 @@ fn a_feed_moves_a_person_to_another_department() {
         mesh.apply(Command::Feed(page)).reply.unwrap();
         assert_eq!(opens(&mesh, "ben", "leeds/server", MONDAY), expected, "{data}");
     }
+    let audits = mesh.records.iter().filter_map(|record| if let RecordBody::Audit(audit) = record { Some(audit) } else { None });
+    let moves = audits.filter(|audit| &*audit.action == "person.updated").filter_map(|audit| audit.data.get("changes")?.get("department"));
+    let left: Vec<&str> = moves.filter_map(|change| change.get("from")?.as_str()).map(str::trim).collect();
+    assert_eq!(left, ["Sales", "it"]);
 }
 
 #[test]
