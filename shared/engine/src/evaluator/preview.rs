@@ -105,6 +105,10 @@ pub fn bears_on_access(resource: &Resource) -> bool {
 
 /// `change` must have been validated. It counts as approved.
 pub fn of_change(state: &State, change: &Change, by: &Actor, now: Timestamp) -> Preview {
+    within(state, change, by, now..now.plus(WINDOW_MS))
+}
+
+pub(crate) fn within(state: &State, change: &Change, by: &Actor, window: Range<Timestamp>) -> Preview {
     let mut after = state.clone();
     let mut context = ApplyContext::new(&mut after, state.applied + 1, state.clock);
     context.findings = Findings::guessed(guesses::guess);
@@ -118,11 +122,10 @@ pub fn of_change(state: &State, change: &Change, by: &Actor, now: Timestamp) -> 
         Change::Members(change) => drop(members::change(&mut context, change, by)),
         Change::Flow { .. } | Change::Token(_) | Change::Person(_) => {}
     }
-    compare([state, &after], now)
+    compare([state, &after], window)
 }
 
-fn compare(states: [&State; 2], now: Timestamp) -> Preview {
-    let window = now..now.plus(WINDOW_MS);
+fn compare(states: [&State; 2], window: Range<Timestamp>) -> Preview {
     let mut comparison =
         Comparison { states, numbers: Numbers::new(window.clone()), timelines: Default::default(), effects: BTreeMap::new() };
     let doors = comparison.door_classes();

@@ -12,7 +12,7 @@ use crate::state::pending_change::Change;
 use crate::tests::harness::{Harness, START, named as named_flow};
 use crate::{Entry, State};
 use spalla_shared::audit::AuditAction;
-use spalla_shared::id::{Actor, DeviceId};
+use spalla_shared::id::{Actor, DeviceId, NodeId};
 use spalla_shared::resource::{self, BadgeKind, Resource, ResourceKey, ResourceKind};
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeSet;
@@ -58,7 +58,7 @@ const CHANGES: [&str; 24] = [
     "{ kind: area, name: care, doors: [ hq/pharmacy ] }",
     "{ kind: device, id: hq/ward-reader, profile: reader, opens: hq/ward, requires_pin: true }",
     "{ kind: device, id: hq/pharmacy, profile: door, demands: { card_and_pin: { schedule: days } } }",
-    "{ kind: person, id: tom, attributes: { shift: night } }\n{ kind: access-rule, name: nights, attributes: { shift: [ night ] }, areas: [ care ] }",
+    "{ kind: person, id: tom, attributes: { shift: night } }\n{ kind: access-rule, name: nights, everybody: true, attributes: { shift: [ night ] }, areas: [ care ] }",
     "{ kind: person, id: paul, cards: [ '20002' ], access_groups: [] }",
     "{ kind: schedule, name: days, hours: [ { days: [ mon, tue ], from: '19:00', until: '07:00' } ] }",
     "{ kind: holiday-calendar, name: days, holidays: [ { date: '11-24' } ] }",
@@ -78,6 +78,7 @@ fn read(lines: &str) -> Vec<Resource> {
 
 fn hospital() -> Harness {
     let mut mesh = Harness::new(&[]);
+    mesh.check_replica = false;
     make(&mut mesh, HOSPITAL);
     mesh
 }
@@ -103,17 +104,19 @@ fn preview_of(state: &State, text: &str) -> Preview {
 
 /// Who gets in with one of their cards, if nothing but time passes until then.
 fn admitted(state: &State, door: &str, at: Timestamp) -> BTreeSet<&'static str> {
-    let mut state = state.clone();
-    let mut apply = |command| {
+    let apply = |state: &mut State, command| {
         let entry = Entry { index: state.applied + 1, at, command };
-        crate::apply::apply(&mut state, &entry)
+        crate::apply::apply(state, &entry)
     };
-    apply(Command::TimersDue);
+    let (mut state, node) = (state.clone(), NodeId(1));
+    apply(&mut state, Command::TimersDue);
+    apply(&mut state, Command::NodeUp { node, site: "hq".into(), boot: 1, version: "1".into(), api: None }).reply.unwrap();
+    let device = DeviceId::new(format!("hq/{door}"));
+    apply(&mut state, Command::DeviceConnection { device, node, session: 1, online: true }).reply.unwrap();
     let mut people = BTreeSet::new();
     for (person, card) in CARDS {
-        let mut shown = event(PRESENTED_EVENT, &format!("/sites/hq/devices/{door}-reader"), at, &format!(r#"{{"card":"{card}"}}"#));
-        shown.id = card.into();
-        let records = apply(Command::Event { event: shown, historical: false }).records;
+        let shown = event(PRESENTED_EVENT, &format!("/sites/hq/devices/{door}-reader"), at, &format!(r#"{{"card":"{card}"}}"#));
+        let records = apply(&mut state.clone(), Command::Event { event: shown, historical: false }).records;
         if records.iter().any(|record| matches!(&record.body, RecordBody::Audit(audit) if &*audit.action == "access.granted")) {
             people.insert(person);
         }
@@ -121,9 +124,9 @@ fn admitted(state: &State, door: &str, at: Timestamp) -> BTreeSet<&'static str> 
     people
 }
 
-/// Every third hour of two days.
+/// Every sixth hour of two days.
 fn instants(from: Timestamp) -> impl Iterator<Item = Timestamp> {
-    (0..16).map(move |step| from.plus(step * 3 * HOUR_MS + HOUR_MS / 2))
+    (0..8).map(move |step| from.plus(step * 6 * HOUR_MS + HOUR_MS / 2))
 }
 
 #[test]

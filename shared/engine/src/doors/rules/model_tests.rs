@@ -360,7 +360,8 @@ impl Run {
 
     /// Whatever the change does to a decision, the preview names the person and the door. If it opens the door, the change counts as widening.
     fn check_forecast(&mut self, before: &Model, change: &Change) {
-        let forecast = preview::of_change(&self.mesh.state, change, &"system".into(), self.mesh.state.clock);
+        let now = self.mesh.state.clock;
+        let forecast = preview::within(&self.mesh.state, change, &"system".into(), now..now.plus(4 * 86_400_000));
         let (widened, differences) = (crate::declare::gains::doors(&self.mesh.state, change), forecast.people);
         for _ in 0..100 {
             let (person, number) = (self.random.random_range(0..COUNT), self.random.random_range(0..COUNT));
