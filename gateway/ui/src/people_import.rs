@@ -250,6 +250,8 @@ fn in_words(language: &str, problem: RowProblem) -> String {
         RowProblem::UnknownGroup(group) => ("import-row-group", group),
         RowProblem::Refused(message) => return message,
         RowProblem::BadPin => ("import-row-pin", String::new()),
+        RowProblem::MaybeKnown(id) => ("import-row-maybe-known", id),
+        RowProblem::NoFacilityCode => ("import-row-facility", String::new()),
         RowProblem::Marked => ("import-row-marked", String::new()),
         RowProblem::Unclear => ("import-row-unclear", String::new()),
         RowProblem::Total => ("import-row-total", String::new()),

@@ -13,7 +13,7 @@ mod tests;
 mod warnings;
 
 use crate::Access::Needs;
-use crate::access::pins::{ExistingPin, ExistingPins, TAKEN_OVER_MAX, TakeOverPins, is_pin};
+use crate::access::pins::{ExistingPin, ExistingPins, TAKEN_OVER_MAX, TakeOverPins};
 use crate::content::{File, Yaml};
 use crate::lists::{ListRemark, ListRemarkKind, Row, Sheet};
 use crate::resources::apply::{AppliedResources, DeclaredPerson, DeclaredResources};
@@ -206,10 +206,7 @@ impl Import<'_> {
                     let day = last_days::earliest(cell, month_first).ok_or_else(|| RowProblem::BadDay(cell.into()))?;
                     person.valid_until = Some(day).filter(|day| !day.is_empty() || before.is_some_and(|known| known.valid_until.is_some()));
                 }
-                if let Some(pin) = row.cell("pin") {
-                    if !is_pin(pin) {
-                        return Err(RowProblem::BadPin);
-                    }
+                if let Some(pin) = reader.pin(&row)? {
                     plan.pins.extend((choice == MarkedRows::Read).then(|| (row.number, pin.to_owned())));
                 }
                 named_columns::read(sheet, cells, month_first, &mut person, before)?;

@@ -9,7 +9,7 @@ use crate::resources::apply::DeclaredPerson;
 /// The last day of a certificate that does not expire.
 const NO_EXPIRY: &str = "9999-12-31";
 
-/// An empty cell removes an attribute: whoever has left the night shift must not keep its doors.
+/// An empty cell removes the value: whoever has left the night shift, or lost a licence, must not keep its doors.
 pub(super) fn read(
     sheet: &Sheet,
     row: &SheetRow,
@@ -27,6 +27,7 @@ pub(super) fn read(
         }
         if field == "attribute" {
             let name = column.heading.strip_prefix(ATTRIBUTE_PREFIX).unwrap_or(&column.heading).trim();
+            let name = known.keys().map(String::as_str).find(|own| own.eq_ignore_ascii_case(name)).unwrap_or(name);
             attributes.retain(|own, _| !own.eq_ignore_ascii_case(name));
             if has_value(field, cell) {
                 attributes.insert(name.into(), cell.split_whitespace().collect::<Vec<_>>().join(" "));
@@ -34,6 +35,8 @@ pub(super) fn read(
         } else if has_value(field, cell) {
             let day = last_days::read(cell, month_first).ok_or_else(|| RowProblem::BadDay(cell.into()))?;
             person.certificates.insert(certificate_name(&column.heading), if day.is_empty() { NO_EXPIRY.into() } else { day });
+        } else {
+            person.certificates.remove(&certificate_name(&column.heading));
         }
     }
     person.attributes = (attributes != known).then_some(attributes);

@@ -1,8 +1,10 @@
 //! The person that one row describes. What the row does not state stays as it is.
 
+use crate::access::pins::is_pin;
 use crate::lists::{Row, mailbox};
 use crate::people::card_list::{self, Damage, MangledCard};
 use crate::resources::apply::DeclaredPerson;
+use spalla_shared::names::share_a_word;
 use spalla_shared::resource::{BadgeKind, Person};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::fmt;
@@ -28,6 +30,9 @@ pub enum RowProblem {
     SharedAddress(String),
     /// That of a leaver with another name.
     FormerAddress(String),
+    /// The id of a known person who has the number or the address of the row, but another name.
+    MaybeKnown(String),
+    NoFacilityCode,
     Card(MangledCard),
     /// A remark in the column for cards.
     NotACard(String),
@@ -60,6 +65,10 @@ impl fmt::Display for RowProblem {
             Self::FormerAddress(id) => {
                 write!(out, "`{id}` has left, and has another name; delete that person first, or correct their name")
             }
+            Self::MaybeKnown(id) => {
+                write!(out, "`{id}` has this number or address, but another name; correct the name of that person, or this row")
+            }
+            Self::NoFacilityCode => write!(out, "the card has no facility code, although others in the list have one"),
             Self::Card(card) => write!(out, "{card}"),
             Self::NotACard(text) => write!(out, "`{text}` is not a card number; move remarks to another column"),
             Self::Damaged(text) => write!(out, "a spreadsheet has turned a cell into `{text}`; format it as text, and enter it again"),
@@ -113,6 +122,8 @@ pub(super) struct Reader<'a> {
     numbered: HashMap<String, Vec<&'a DeclaredPerson>>,
     /// The keys of all rows, in lower case.
     listed: HashSet<String>,
+    /// The number of rows with each address, in lower case.
+    address_counts: HashMap<String, usize>,
     statuses: &'a BTreeMap<String, bool>,
     /// By the ids of their cards.
     holders: HashMap<Arc<str>, Vec<&'a DeclaredPerson>>,
@@ -120,6 +131,8 @@ pub(super) struct Reader<'a> {
     has_long_numbers: bool,
     has_addresses: bool,
     has_names: bool,
+    has_facility_codes: bool,
+    pin_len_max: usize,
 }
 
 impl<'a> Reader<'a> {
@@ -128,11 +141,14 @@ impl<'a> Reader<'a> {
             known: HashMap::new(),
             numbered: HashMap::new(),
             listed: HashSet::new(),
+            address_counts: HashMap::new(),
             statuses,
             holders: HashMap::new(),
             has_long_numbers: false,
             has_addresses: false,
             has_names: false,
+            has_facility_codes: false,
+            pin_len_max: 0,
         };
         for person in people {
             if let Some(number) = employee_number(person) {
@@ -151,6 +167,11 @@ impl<'a> Reader<'a> {
             reader.has_long_numbers |= cards.iter().flatten().any(|card| card_list::keeps_all_digits(card) == Some(true));
             reader.has_addresses |= row.cell("id").is_some_and(|id| id.contains('@'));
             reader.has_names |= row.name().is_some();
+            reader.has_facility_codes |= row.cell("facility_code").is_some();
+            reader.pin_len_max = reader.pin_len_max.max(row.cell("pin").map_or(0, str::len));
+            if let Some(cell) = row.cell("email") {
+                *reader.address_counts.entry(mailbox(cell).1.to_lowercase()).or_default() += 1;
+            }
             reader.listed.extend(row.cell("id").map(str::to_lowercase));
         }
         reader
@@ -158,7 +179,7 @@ impl<'a> Reader<'a> {
 
     /// The person without the roles and access groups of the row, and what they were before.
     pub fn person(&self, row: &Row) -> Result<(DeclaredPerson, Option<&'a DeclaredPerson>), RowProblem> {
-        if let Some((_, cell)) = row.cells.iter().find(|(field, cell)| **field != "cards" && is_damaged(cell)) {
+        if let Some((_, cell)) = row.cells.iter().find(|(field, cell)| !matches!(**field, "cards" | "pin") && is_damaged(cell)) {
             return Err(RowProblem::Damaged((*cell).into()));
         }
         let (shown_name, id) = mailbox(row.cell("id").or(row.cell("email")).ok_or(RowProblem::NoId)?);
@@ -167,8 +188,14 @@ impl<'a> Reader<'a> {
         let name = row.name().map(|name| in_spoken_order(&name));
         let stated_name = name.as_deref().or(shown_name).unwrap_or_default();
         let address = row.cell("email").map(|cell| mailbox(cell).1);
-        let by_key = self.find(id, stated_name)?.or_else(|| self.find_by_number(id));
-        let before = by_key.or_else(|| self.find_by_address(address?, stated_name));
+        let by_key = match self.find(id, stated_name)? {
+            None => self.find_by_number(id, stated_name)?,
+            found => found,
+        };
+        let before = match (by_key, address) {
+            (None, Some(address)) => self.find_by_address(address, stated_name)?,
+            _ => by_key,
+        };
         let mut person = match before {
             Some(before) => unchanged(before),
             None => {
@@ -187,6 +214,9 @@ impl<'a> Reader<'a> {
         let contact = ["phone", "plate"].into_iter().filter_map(|key| Some((key.to_owned(), row.line(key)?)));
         person.contact.get_or_insert_default().extend(contact);
         if let Some(cell) = row.cell("cards") {
+            if self.has_facility_codes && row.cell("facility_code").is_none() {
+                return Err(RowProblem::NoFacilityCode);
+            }
             let joined = row.cell("facility_code").map(|facility| with_facility(cell, facility)).transpose()?;
             person.cards = self.cards(joined.as_deref().unwrap_or(cell), row.numeric.contains(&"cards"), &person.cards)?;
         }
@@ -225,18 +255,39 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn find_by_number(&self, number: &str) -> Option<&'a DeclaredPerson> {
-        let [only] = self.numbered.get(&number_key(number))?[..] else { return None };
-        Some(only)
+    /// A workbook that holds a PIN as a number has dropped its leading zeros.
+    pub fn pin<'s>(&self, row: &Row<'s>) -> Result<Option<&'s str>, RowProblem> {
+        let is_shortened = |pin: &str| row.numeric.contains(&"pin") && pin.len() < self.pin_len_max;
+        match row.cell("pin") {
+            Some(pin) if !is_pin(pin) || is_shortened(pin) => Err(RowProblem::BadPin),
+            pin => Ok(pin),
+        }
     }
 
-    /// Somebody who was entered by hand, or imported before the list had employee numbers. Another number means another person.
-    fn find_by_address(&self, address: &str, name: &str) -> Option<&'a DeclaredPerson> {
-        let is_free = |one: &DeclaredPerson| employee_number(one).is_none() && !self.listed.contains(&one.id.to_lowercase());
-        let mut fitting =
-            self.known.get(&address.to_lowercase())?.iter().copied().filter(|one| is_free(one) && names_agree(&one.name, name));
-        let first = fitting.next()?;
-        fitting.all(|one| one.id == first.id).then_some(first)
+    /// A name that has nothing in common means that the number was given again, or that its zeros matter.
+    fn find_by_number(&self, number: &str, name: &str) -> Result<Option<&'a DeclaredPerson>, RowProblem> {
+        match self.numbered.get(&number_key(number)).map(Vec::as_slice) {
+            Some([only]) if names_agree(&only.name, name) || share_a_word(&only.name, name) => Ok(Some(*only)),
+            Some([first, ..]) => Err(RowProblem::MaybeKnown(first.id.clone())),
+            _ => Ok(None),
+        }
+    }
+
+    /// Somebody who was entered by hand, or imported before the list had employee numbers. Another number means another person. A second
+    /// entry for somebody who has changed their name would leave the first one active when they leave.
+    fn find_by_address(&self, address: &str, name: &str) -> Result<Option<&'a DeclaredPerson>, RowProblem> {
+        let address = address.to_lowercase();
+        let is_free = |one: &&DeclaredPerson| employee_number(one).is_none() && !self.listed.contains(&one.id.to_lowercase());
+        let free: Vec<&'a DeclaredPerson> = self.known.get(&address).into_iter().flatten().copied().filter(is_free).collect();
+        let mut agreeing = free.iter().copied().filter(|one| names_agree(&one.name, name));
+        // Several rows have the address of a manager or an agency.
+        let is_shared = self.address_counts.get(&address).is_some_and(|count| *count > 1);
+        match (agreeing.next(), free.first()) {
+            (Some(first), _) if agreeing.all(|one| one.id == first.id) => Ok(Some(first)),
+            (Some(_), _) => Err(RowProblem::SharedAddress(address)),
+            (None, Some(other)) if !is_shared => Err(RowProblem::MaybeKnown(other.id.clone())),
+            (None, _) => Ok(None),
+        }
     }
 
     /// The entries that are the same human, including this one: the id differs only in case, or an address and the full name agree.

@@ -87,7 +87,6 @@ fn a_row_is_read_as_it_is_meant_and_changes_only_what_it_states() {
         ("id|name", "101.0|Nina Diaz", "id", json!("000101")),
         ("id|name", "E-9|Kim Park", "id", json!("kim@example.com")),
         ("id|name|email", "8|Anna|anna@example.com", "contact", json!({ "email": "anna@example.com", "employee-number": "8" })),
-        ("id|name|email", "8|Her Manager|anna@example.com", "id", json!("8")),
         ("id|name|email", "102|Reyes, Nina|nina@example.com", "id", json!("102")),
         ("id|first_name|first_name|last_name", "v|Vera|Maria|Vogel", "name", json!("Vera Maria Vogel")),
         ("id|department|department", "v|East|ICU", "department", json!("East ICU")),
@@ -95,7 +94,7 @@ fn a_row_is_read_as_it_is_meant_and_changes_only_what_it_states() {
         ("id|cards|cards|cards", "v|n/a|11|12", "cards", json!(["11", "12"])),
         ("id|valid_until|valid_until|valid_until", "v|6/30/2027|3/4/2027|open", "valid_until", json!("2027-03-04")),
         ("id|valid_until|Remark", "v|3/4/2027|12/24/2020", "valid_until", json!("2027-03-04")),
-        ("id|Job=attribute|Shift=attribute", "101|Nurse|Day", "attributes", json!({ "Job": "Nurse", "Shift": "Day" })),
+        ("id|Job=attribute|Shift=attribute", "101|Nurse|Day", "attributes", json!({ "Job": "Nurse", "shift": "Day" })),
         ("id|Shift=attribute", "101|", "attributes", json!({})),
         ("id|name", "101|Nina", "attributes", Value::Null),
         ("id|RN License=certificate", "v|3/31/2028", "certificates", json!({ "rn-license": "2028-03-31" })),
@@ -125,6 +124,7 @@ fn a_row_that_could_be_misread_is_refused_and_no_one_is_pruned() {
         ("valid_until", "ben|1900-01-01", "last day"),
         ("name|active", "tom|Tina Neu|yes", "has left"),
         ("roles", "ben|Designer", "no role"),
+        ("name", "101|Omar Haddad", "another name"),
         ("pin", "ben|42", "4 to 12 digits"),
         ("email", "ben|ask his manager", "not an e-mail address"),
         ("name", "1,01E+05|Nina", "spreadsheet"),
@@ -305,4 +305,13 @@ fn pins_are_in_no_document_and_only_for_those_who_have_access() {
     let pins: Vec<_> = plan.pin_requests().into_iter().flat_map(|request| request.body.pins).map(|one| (one.person, one.pin)).collect();
     assert_eq!(pins, [("vera".into(), "0471".into())]);
     assert!(!documents(&plan.people).0.contains("0471"));
+}
+
+#[test]
+fn a_row_that_may_be_somebody_else_or_another_card_is_refused() {
+    let problems = |lines: &[&str]| Vec::from_iter(plan(lines, false).problems.into_iter().map(|one| one.problem));
+    let (header, other) = ("id|name|email", "8|Anja Neu|anna@example.com");
+    assert_eq!(problems(&[header, other]), [RowProblem::MaybeKnown("Anna".into())]);
+    assert_eq!(problems(&[header, other, "9|Anna|anna@example.com"]), []);
+    assert_eq!(problems(&["id|facility_code|cards", "vera|12|345", "max||346"]), [RowProblem::NoFacilityCode]);
 }
