@@ -99,6 +99,9 @@ impl Declaration for AccessRule {
                 "remove `everybody`, or the other keys for people",
             );
         }
+        if self.attributes.0.len() > Person::ATTRIBUTES_MAX {
+            error("/attributes", &format!("no one has more than {} attributes", Person::ATTRIBUTES_MAX), "remove some");
+        }
         if self.doors.is_empty() && self.areas.is_empty() {
             error("", "the rule applies to no door", "add `doors` or `areas`");
         }

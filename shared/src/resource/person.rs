@@ -61,6 +61,8 @@ impl Declaration for Person {
 }
 
 impl Person {
+    /// Also for the names in one access rule.
+    pub const ATTRIBUTES_MAX: usize = 32;
     /// Key among the contact data: the name of the account at the identity provider, if it is not the id.
     pub const USER_NAME: &str = "user-name";
     /// Key among the contact data: the id that the identity provider gives to the account.

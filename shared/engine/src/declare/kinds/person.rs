@@ -44,6 +44,9 @@ impl Deployable for Person {
         if let Some(day) = self.last_day().filter(|day| last_day::last_second(day).is_none()) {
             return Err(format!("`{day}` cannot be the last day; write a date such as 2027-03-31, or leave it empty"));
         }
+        if self.all_attributes().count() > Self::ATTRIBUTES_MAX {
+            return Err(format!("a person can have at most {} attributes; keep those that rules need", Self::ATTRIBUTES_MAX));
+        }
         let is_plain = |text: &str| text.trim() == text && !text.contains(char::is_control);
         let is_name = |name: &str| is_plain(name) && (1..=ATTRIBUTE_NAME_LEN_MAX).contains(&name.chars().count());
         if let Some((name, _)) = self.all_attributes().find(|(name, value)| !is_name(name) || !is_plain(value)) {
