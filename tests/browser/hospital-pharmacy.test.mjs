@@ -39,7 +39,7 @@ before(async () => {
   await staff.addSchedule("Night", ALL_DAYS, hour(-2), hour(10));
   await staff.addSchedule("Later", ALL_DAYS, hour(2), hour(4));
   await demand(SAFE, "Two people", "Always");
-  await olive.follow("Visits", olive.locator("nav"));
+  await olive.follow("Visitors", olive.locator("nav"));
   await olive.follow("Spare cards");
   await olive.getByLabel("Number").fill(SPARE.card);
   await olive.press("Add spare card");
@@ -144,7 +144,7 @@ test("the safe opens for two people with a right, and for no one alone", async (
 
 test("the night desk lends the nurse a spare card: it is her, with her PIN, and her own card rests until she hands it in", async () => {
   assert.ok(!(await attempt(PHARMACY, [{ card: SPARE.card }], /Refused: unknown person/)));
-  await dana.follow("Visits", dana.locator("nav"));
+  await dana.follow("Visitors", dana.locator("nav"));
   await dana.follow("Spare cards");
   await dana.getByLabel("Who borrows it").fill("Gus Grant");
   await dana.press("Lend");

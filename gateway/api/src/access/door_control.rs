@@ -84,6 +84,7 @@ pub enum UnlockObstacle {
     Hardware,
     Interlock,
     Policy,
+    TwoPeople,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

@@ -68,7 +68,7 @@ pub(super) struct Holder {
 /// `None` also if an interlock or a policy keeps the schedule from unlocking the door.
 pub(super) fn unlock_schedule<'a>(state: &'a State, id: &DeviceId) -> Option<&'a UnlockSchedule> {
     let unlock = state.device(id)?.unlock.as_ref()?;
-    let is_guarded = matches!(unlocking::obstacle(state, id), Some(Obstacle::Interlock | Obstacle::Policy));
+    let is_guarded = matches!(unlocking::obstacle(state, id), Some(Obstacle::Interlock | Obstacle::Policy | Obstacle::TwoPeople));
     (!is_guarded).then_some(unlock)
 }
 

@@ -52,6 +52,7 @@ fn declared(mesh: &State, door: &DeviceId) -> Option<DoorControl> {
             Obstacle::Hardware => UnlockObstacle::Hardware,
             Obstacle::Interlock => UnlockObstacle::Interlock,
             Obstacle::Policy => UnlockObstacle::Policy,
+            Obstacle::TwoPeople => UnlockObstacle::TwoPeople,
         }),
         needs_continuous_current: device.in_mode(profile, DoorModeName::Unlocked).needs_continuous_current,
         has_contact: device.contact.is_some() || profile.has_property(CONTACT_PROPERTY),

@@ -254,6 +254,7 @@ control-locked-down = Die Abriegelung hat Vorrang. Nach ihrem Ende wird die Tür
 control-elsewhere = Nur ein Gateway in ihrem Gebäude weiß, ob sie jetzt entriegelt sein soll, und kann sie offen halten.
 control-obstacle-hardware = Dieses Schloss kann nicht entriegelt bleiben.
 control-obstacle-interlock = Sie bleibt nie entriegelt, weil sie zu einer Schleuse gehört.
+control-obstacle-two-people = Sie bleibt nie entriegelt, weil sie zwei Personen verlangt.
 control-obstacle-policy = Sie bleibt nie entriegelt, weil eine Richtlinie Bedingungen für das Öffnen stellt.
 control-hold-title = Für eine Zeit offen halten
 control-hold-for = Wie lange

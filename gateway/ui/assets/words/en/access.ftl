@@ -254,6 +254,7 @@ control-locked-down = The lockdown comes first. When it ends, the door is unlock
 control-elsewhere = Only a gateway in its building knows whether it is to be unlocked now, and can hold it open.
 control-obstacle-hardware = This lock cannot stay unlocked.
 control-obstacle-interlock = It never stays unlocked, because it belongs to an interlock.
+control-obstacle-two-people = It never stays unlocked, because it demands two people.
 control-obstacle-policy = It never stays unlocked, because a policy has conditions for opening it.
 control-hold-title = Hold open for a time
 control-hold-for = For how long

@@ -35,6 +35,8 @@ pub enum Obstacle {
     Interlock,
     /// An enforced policy has conditions for opening it, which no one checks at an unlocked door.
     Policy,
+    /// It demands two people, so no one alone may leave it open.
+    TwoPeople,
 }
 
 impl Obstacle {
@@ -44,6 +46,7 @@ impl Obstacle {
             Self::Hardware => "its profile, or its key `modes`, has no way to keep it unlocked",
             Self::Interlock => "it belongs to an interlock",
             Self::Policy => "an enforced policy has conditions for opening it",
+            Self::TwoPeople => "it demands two people",
         }
     }
 }
@@ -66,6 +69,9 @@ pub(crate) fn obstacle_among<'a>(
     let plan = device.in_mode(profile, DoorModeName::Unlocked);
     if plan.cover == Cover::None || plan.command.is_none() {
         return Some(Obstacle::Hardware);
+    }
+    if device.demands.two_people.is_some() {
+        return Some(Obstacle::TwoPeople);
     }
     let areas: Vec<&Area> = areas.filter(|area| area.doors.contains(&device.id)).collect();
     if areas.iter().any(|area| area.interlock) {

@@ -103,6 +103,13 @@ fn two_people_are_two_holders_with_a_right_at_the_same_time() {
 }
 
 #[test]
+fn the_pass_of_somebody_who_is_not_declared_is_no_second_person() {
+    let mut campus = campus("demands: { two_people: {} }");
+    campus.mesh.state.credentials.get_mut(&CredentialId::new("visitor")).unwrap().holder = "guest@example.com".into();
+    assert_eq!([VISITOR_PASS, ANNA, VISITOR_PASS, BEN].map(|data| campus.present(HQ, data)), [ALONE, ALONE, ALONE, "granted"]);
+}
+
+#[test]
 fn a_spare_card_stands_for_its_holder_and_ends_in_a_building_that_is_cut_off() {
     let mut campus = campus("demands: { card_and_pin: {} }");
     campus.declare("{ kind: badge, card: '7001', spare: true, state: expired }");
