@@ -59,7 +59,8 @@ impl ProposedDevice {
     /// Whether `existing` is this device, declared without its bridge. Admitting it then moves it behind the bridge.
     pub fn can_take_over(&self, existing: &Device) -> bool {
         let has_same_topics = existing.parameters.iter().all(|(name, value)| self.parameters.get(name) == Some(value));
-        !self.own_login && existing.bridge.is_none() && existing.profile == self.profile && has_same_topics
+        let is_same = existing.id == self.id && existing.profile == self.profile && has_same_topics;
+        is_same && !self.own_login && existing.bridge.is_none() && !existing.is_revoked()
     }
 
     /// Whether the device is already declared, under any id, or as a sensor of another one.
