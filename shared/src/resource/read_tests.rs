@@ -19,8 +19,8 @@ fn a_schema_violation_has_its_code_whatever_its_message_contains() {
         let error = read(text).unwrap_err().remove(0);
         (error.code, error.message, error.suggestion)
     };
-    let (code, message, hint) = first("{ kind: person, id: a, 'x; y is missing': 1 }");
-    assert_eq!((&*code, &*message), ("unknown-key", "person: unknown key `x; y is missing`"));
+    let (code, message, hint) = first("{ kind: role, name: a, 'x; y is missing': 1 }");
+    assert_eq!((&*code, &*message), ("unknown-key", "role: unknown key `x; y is missing`"));
     assert!(hint.is_some_and(|hint| hint.starts_with("expected one of")));
     let (code, message, hint) = first("{ kind: webhook, name: a, authentication: {}, events: [ { type: a } ] }");
     assert_eq!((&*code, &*message), ("missing-key", "webhook: matches none of the allowed forms (/authentication: `basic` is missing"));
