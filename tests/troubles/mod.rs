@@ -32,7 +32,6 @@ pub fn pace(step: Duration) {
     tokio::spawn(async move {
         loop {
             tokio::time::sleep(step).await;
-            std::thread::yield_now();
         }
     });
 }

@@ -165,9 +165,13 @@ async fn meet(index: usize, trouble: Trouble) -> Vec<String> {
             sleep(Duration::from_millis(100)).await;
         }
     }
-    let lasts_s = if matches!(trouble, Trouble::Silent | Trouble::NeverDone) { 100 } else { 10 };
+    let lasts_s = match trouble {
+        Trouble::Silent => 100,
+        Trouble::NeverDone => 45,
+        Trouble::Busy | Trouble::RateLimited | Trouble::ClosedWhileIdle => 10,
+    };
     let went_offline = becomes(&scene, lasts_s, |scene| !scene.is_online).await;
-    let (problem, done) = (scene.lock().problem, scene.lock().done);
+    let Scene { problem, done, .. } = *scene.lock();
     scene.lock().trouble = None;
     sleep(Duration::from_secs(3)).await;
     let has_recovered = becomes(&scene, 55, |scene| scene.is_online && scene.problem.is_none()).await;
@@ -197,7 +201,7 @@ fn every_driver_meets_every_trouble() {
         for trouble in Trouble::ALL {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build().unwrap();
             broken.extend(runtime.block_on(async {
-                suite::pace(Duration::from_millis(5));
+                suite::pace(Duration::from_millis(10));
                 meet(index, trouble).await
             }));
         }

@@ -12,7 +12,7 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 use tokio::time::Instant;
 
-const LABEL: Label = Label { width_mm: 30.0, length_mm: 30.0, dpi: 150 };
+const LABEL: Label = Label { width_mm: 50.0, length_mm: 30.0, dpi: 150 };
 /// How long a printer is busy or limits its rate.
 const FOR_NOW: Duration = Duration::from_secs(5);
 const PRINT_JOB: u8 = 2;
