@@ -130,9 +130,13 @@ impl Api {
 
     /// As [`Self::metric`]; `None` if the gateway does not respond.
     pub async fn try_metric(&self, name: &str) -> Option<u64> {
+        self.try_metric_as(name).await
+    }
+
+    pub async fn try_metric_as<T: std::str::FromStr + Default>(&self, name: &str) -> Option<T> {
         let text = self.try_call(ShowMetrics {}).await?.text().await.ok()?;
         let line = text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
-        Some(line.and_then(|number| number.parse().ok()).unwrap_or(0))
+        Some(line.and_then(|number| number.parse().ok()).unwrap_or_default())
     }
 }
 

@@ -87,7 +87,8 @@ pub(crate) fn replace(body: &mut Value, fields: Fields) {
 pub(crate) fn add_metrics(text: &str) -> String {
     let old = text.lines().filter_map(|line| {
         let (name, value) = line.strip_prefix("spalla_")?.split_once(' ')?;
-        Some(format!("spalla_{} {value}\n", crate::lookup(COUNTERS, name)?))
+        let old = crate::lookup(COUNTERS, name)?;
+        Some(format!("# HELP spalla_{old} The earlier name of spalla_{name}.\nspalla_{old} {value}\n"))
     });
     old.chain([text.to_owned()]).collect()
 }

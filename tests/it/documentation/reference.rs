@@ -128,7 +128,9 @@ async fn the_reference_of_metrics_is_current() {
         "Every gateway serves these metrics at `/metrics`. Those of the mesh are the same at all gateways, so do not add them up. The others\n\
          describe one gateway since its start. See also [Monitoring](../installation.md#monitoring).\n\n| metric | type | meaning |\n|---|---|---|\n",
     );
-    for ((name, help), (_, kind)) in comments("# HELP ").zip(comments("# TYPE ")) {
+    // Earlier names have no type.
+    let helps = comments("# HELP ").filter(|(name, _)| metrics.contains(&format!("# TYPE {name} ")));
+    for ((name, help), (_, kind)) in helps.zip(comments("# TYPE ")) {
         let _ = writeln!(page, "| `{name}` | {kind} | {} |", cell(help));
     }
     check_page("metrics", "Metrics", &page);

@@ -78,8 +78,8 @@ pub async fn measure(program: &str, people: usize, visits: usize) -> Result<Wait
         }
     };
     let imports = time_cards("imports", &mut entrance, &mut cards, import_twice).await;
-    let mesh_lock_us = node.api.metric("spalla_mesh_lock_longest_microseconds").await;
-    let site_lock_us = node.api.metric("spalla_site_lock_longest_microseconds").await;
+    let mesh_lock_s = node.api.try_metric_as::<f64>("spalla_mesh_lock_longest_seconds").await.context("no metrics")?;
+    let site_lock_s = node.api.try_metric_as::<f64>("spalla_site_lock_longest_seconds").await.context("no metrics")?;
     let known = |time: Option<f64>| time.context("no door has opened");
     Ok(Waits {
         longest_alone: known(alone.max_ms)?,
@@ -87,7 +87,7 @@ pub async fn measure(program: &str, people: usize, visits: usize) -> Result<Wait
         longest_during_reports: known(reports.max_ms)?,
         longest_during_erasures: known(erasures.max_ms)?,
         p99_during_imports: known(imports.p99_ms)?,
-        longest_lock: mesh_lock_us.max(site_lock_us) as f64 / 1_000.0,
+        longest_lock: mesh_lock_s.max(site_lock_s) * 1_000.0,
         change,
         small_change,
     })

@@ -139,9 +139,9 @@ async fn metrics(app: App, _: ShowMetrics) -> Result<Raw, ApiError> {
     metrics.extend(metrics_of_mesh(&app.group.state().read()));
     metrics.extend(metrics_of_openings(&app));
     metrics.extend(metrics_of_relay(&app));
-    metrics.extend(metrics_of_locks(&app));
     metrics.extend(app.gauges.read());
     let mut registry = metric::registry(metrics);
+    register_locks(&app, &mut registry);
     app.gauges.register_others(&mut registry);
     crate::api::problems::register_metrics(&app, &mut registry);
     Ok(Raw::new(([(header::CONTENT_TYPE, metric::CONTENT_TYPE)], metric::encode(&registry))))
@@ -165,16 +165,13 @@ fn metrics_of_openings(app: &App) -> [Metric; 2] {
     ]
 }
 
-fn metrics_of_locks(app: &App) -> [Metric; 2] {
+fn register_locks(app: &App, registry: &mut metric::Registry) {
     let longest = |is_site: bool| {
         let groups = app.local_groups().into_iter().filter(|group| group.id().site().is_some() == is_site);
-        let longest = groups.map(|group| group.state().longest_lock()).max().unwrap_or_default();
-        u64::try_from(longest.as_micros()).unwrap_or(u64::MAX)
+        metric::ConstGauge::new(groups.map(|group| group.state().longest_lock()).max().unwrap_or_default().as_secs_f64())
     };
-    [
-        Metric::new("mesh_lock_longest_microseconds", longest(false), "Longest time that an entry has locked the state of the mesh group."),
-        Metric::new("site_lock_longest_microseconds", longest(true), "The same for the site groups that have a replica at this gateway."),
-    ]
+    registry.register("mesh_lock_longest_seconds", "Longest time that an entry has locked the state of the mesh group", longest(false));
+    registry.register("site_lock_longest_seconds", "The same for the site groups that have a replica at this gateway", longest(true));
 }
 
 /// Sums over the groups that have a replica at this gateway.
