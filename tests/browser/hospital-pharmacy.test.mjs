@@ -131,6 +131,8 @@ test("her duress code opens as her PIN does, and the guard gets an alarm with he
   await gus.shows("Duress code");
   assert.match(await gus.innerText("main"), /Pharmacy[^]*Nora Diaz/);
   await gus.save("duress");
+  await dana.open("/visits");
+  assert.doesNotMatch(await dana.innerText("body"), /Duress/, "the screen of the desk shows nothing");
 });
 
 test("the safe opens for two people with a right, and for no one alone", async () => {

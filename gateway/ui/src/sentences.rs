@@ -53,11 +53,12 @@ impl Words {
             Some(AuditAction::VisitStep(StepKind::Signed)) => values.set("about", self.library_text(language, &field("about"))),
             _ => {}
         }
+        let is_spare = data.get_attr("spare").is_ok_and(|spare| spare.is_true());
         let key = match known {
             Some(AuditAction::VisitStep(StepKind::Signed)) if !field("paper").is_empty() => "recorded-paper-signature".to_owned(),
             Some(AuditAction::AccessAdmitted) if field("direction") == "out" => "let-somebody-out".to_owned(),
-            Some(AuditAction::ResourceDeployed) if field("spare") == "true" && field("state") == "active" => "saved-spare-lent".to_owned(),
-            Some(AuditAction::ResourceDeployed) if field("spare") == "true" && field("holder").is_empty() => "saved-spare-stock".to_owned(),
+            Some(AuditAction::ResourceDeployed) if is_spare && field("state") == "active" => "saved-spare-lent".to_owned(),
+            Some(AuditAction::ResourceDeployed) if is_spare && field("holder").is_empty() => "saved-spare-stock".to_owned(),
             Some(AuditAction::ResourceDeployed) if raw("subject").starts_with("badge ") => {
                 badge_message(&field("state"), &field("holder")).to_owned()
             }

@@ -30,5 +30,5 @@ pub use opening_rules::{ClassError, check_messages};
 pub use payload::{Payload, parse as parse_payload};
 pub use profile::{
     AckSpec, Bound, Capability, CapabilityKind, CommandClass, CommandSpec, Condition, Confirm, Cover, DoorModes, EventSpec, FailMode,
-    Level, ModeSpec, OPENING_EXPIRY_MAX_MS, Profile, ProfileError, PropertySpec, unit_symbol,
+    LONG_OPENING_COMMAND, Level, ModeSpec, OPENING_EXPIRY_MAX_MS, Profile, ProfileError, PropertySpec, unit_symbol,
 };

@@ -218,6 +218,9 @@ pub enum CommandClass {
     Neutral,
 }
 
+/// The momentary opening of a door for people who need more time.
+pub const LONG_OPENING_COMMAND: &str = "unlock-long";
+
 /// What ends an opening.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

@@ -143,8 +143,11 @@ pub(in crate::api) fn most_urgent(app: &App, sight: &Sight) -> Option<OpenAlarm>
     for_each(app, |state, site, item| {
         let is_waiting = item.claimed_by.is_none() && open_alarms::snoozed_until(item, now).is_none();
         let danger = severity(kind_of(item));
-        let rank = (is_waiting, sight.may_answer(state, item, Some(site)), danger, item.handling.repeated_at.unwrap_or(item.created_at));
-        if sight.views(Some(site)) && urgent.as_ref().is_none_or(|(highest, _, _)| rank > *highest) {
+        let may_answer = sight.may_answer(state, item, Some(site));
+        // The screen of the holder, or of a desk, can be in sight of the door.
+        let is_silent = !may_answer && kind_of(item) == Some("duress");
+        let rank = (is_waiting, may_answer, danger, item.handling.repeated_at.unwrap_or(item.created_at));
+        if !is_silent && sight.views(Some(site)) && urgent.as_ref().is_none_or(|(highest, _, _)| rank > *highest) {
             urgent = Some((rank, site.clone(), item.clone()));
         }
     });

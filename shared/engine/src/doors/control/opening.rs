@@ -11,7 +11,7 @@ use crate::state::admission::{Denial, Presentation};
 use crate::state::effect::Owner;
 use crate::state::precedence::{self, CommandRequest, Mode, Priority};
 use spalla_shared::audit::AuditAction;
-use spalla_shared::device::{Bound, CommandClass, Profile};
+use spalla_shared::device::{Bound, CommandClass, LONG_OPENING_COMMAND, Profile};
 use spalla_shared::id::{Actor, DeviceId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
@@ -19,8 +19,6 @@ use std::sync::Arc;
 
 /// Preferred opening commands of a door, in this order.
 const PREFERRED_OPENING_COMMANDS: [&str; 2] = ["open", "unlock"];
-/// The command of a profile for people who need more time.
-const LONG_OPENING_COMMAND: &str = "unlock-long";
 
 /// The command that opens the door for one passage, and the time within which it is executed and over. A credential never holds a door
 /// open, so the device must end the opening itself.

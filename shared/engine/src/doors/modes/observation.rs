@@ -16,7 +16,7 @@ use crate::state::State;
 use crate::state::door_mode::{Answer, Contact, DoorReport, DoorStatus, HeldCommand, Impact, Observation};
 use crate::state::effect::Request;
 use crate::state::precedence::{self, Holds, Priority};
-use spalla_shared::device::{CapabilityKind, CommandSpec};
+use spalla_shared::device::{CapabilityKind, LONG_OPENING_COMMAND};
 use spalla_shared::id::{DeviceId, NodeId};
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -190,8 +190,11 @@ fn record(context: &mut ApplyContext, id: &DeviceId, status: &mut DoorStatus, ob
             }
             // An exit button unlocks the door for a moment, which no command must cut short.
             let door = Door::find(context.state, id).filter(|_| !status.mode.holds_open());
-            let commands = door.into_iter().flat_map(|door| &door.profile.capabilities).flat_map(|capability| capability.commands.values());
-            let opening_ms = commands.filter_map(CommandSpec::opening_ms).max().unwrap_or(0);
+            let commands = door.into_iter().flat_map(|door| &door.profile.capabilities).flat_map(|capability| &capability.commands);
+            // Only a gateway sends the long opening, and then waits for its end.
+            let has_long = context.state.rules().has_long_openings();
+            let commands = commands.filter(|(name, _)| !has_long || ***name != *LONG_OPENING_COMMAND);
+            let opening_ms = commands.filter_map(|(_, spec)| spec.opening_ms()).max().unwrap_or(0);
             status.next_send_at = status.next_send_at.max(context.now.plus(opening_ms));
         }
         _ => {}

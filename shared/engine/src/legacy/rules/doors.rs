@@ -19,6 +19,11 @@ impl Rules {
         self.0 >= 3
     }
 
+    /// The command `unlock-long` of a profile is for people who need more time. Before, it was an opening like any other.
+    pub fn has_long_openings(self) -> bool {
+        self.0 >= 4
+    }
+
     /// A grant and the contact of its door make a passage, which areas, the roll call, visits and door alarms all follow. Before, areas
     /// counted only what devices reported, the others had their own guesses, and each edge of a contact was an opening.
     pub fn has_one_passage(self) -> bool {

@@ -83,6 +83,7 @@ fn shelly_gen2_rpc() {
                     "release<-Done#k1 {\"was_on\":false}",
                     "resume<-Done#k1 {\"was_on\":false}",
                     "unlock<-Accepted#k1 {\"was_on\":false}",
+                    "unlock-long<-Accepted#k1 {\"was_on\":false}",
                 ],
             ),
             (
@@ -93,6 +94,7 @@ fn shelly_gen2_rpc() {
                     "release<-Failed#k1 \"no such switch\"",
                     "resume<-Failed#k1 \"no such switch\"",
                     "unlock<-Failed#k1 \"no such switch\"",
+                    "unlock-long<-Failed#k1 \"no such switch\"",
                 ],
             ),
             ("shellies/door-2/status/switch:0", r#"{"output":true}"#, &[]),
@@ -182,7 +184,11 @@ fn tasmota() {
             ("tele/strike_1/LWT", "Offline", &["online.0 false"]),
             ("stat/strike_1/POWER", "ON", &["lock=\"unlocked\""]),
             ("tele/strike_1/STATE", r#"{"Time":"2026-11-23T10:13:52","POWER":"OFF"}"#, &["lock=\"locked\""]),
-            ("stat/strike_1/RESULT", r#"{"POWER":"ON"}"#, &["release<-Done#last null", "unlock<-Done#last null"]),
+            (
+                "stat/strike_1/RESULT",
+                r#"{"POWER":"ON"}"#,
+                &["release<-Done#last null", "unlock<-Done#last null", "unlock-long<-Done#last null"],
+            ),
             ("stat/strike_1/RESULT", r#"{"POWER":"OFF"}"#, &["lock<-Done#last null", "resume<-Done#last null"]),
             ("stat/strike_1/RESULT", r#"{"PulseTime1":{"Set":30,"Remaining":0}}"#, &[]),
             ("tele/strike_1/SENSOR", r#"{"Time":"2026-11-23T10:13:52"}"#, &[]),
@@ -428,7 +434,7 @@ fn retained_acks_without_an_id_are_accepted_only_if_the_profile_allows_it() {
     assert_eq!(decode(&nuki, "nukihub/lock/completionStatus", "success").len(), 4);
     // An ack with the id of the command cannot be an old one.
     let shelly = codec("shelly-strike", "hq/door-1", &[]);
-    assert_eq!(decode(&shelly, "shelly-door-1/spalla/rpc", r#"{"id":"k1","result":{}}"#).len(), 4);
+    assert_eq!(decode(&shelly, "shelly-door-1/spalla/rpc", r#"{"id":"k1","result":{}}"#).len(), 5);
 }
 
 #[test]
