@@ -22,7 +22,7 @@ const HOLIDAY_COLUMNS: [(&str, &str); 5] = [
     ("date", "Date|Observed date|Date observed|Holiday date|First day|Start date|Start|From|Rule|When|Day|Datum|Erster Tag|Von|Tag"),
     ("until", "Last day|End date|End|Until|To|Letzter Tag|Bis"),
     ("title", "Holiday|Holiday name|Name|Title|Subject|Occasion|Festival|Event|Description|Feiertag|Bezeichnung|Anlass"),
-    ("from", "Closed from|Closes at|Half day from|Start time|Time|Geschlossen ab|Ab|Uhrzeit"),
+    ("from", "Closed from|Closes at|Half day from|Start time|Geschlossen ab"),
     ("to", "Closed until|Opens at|End time|Geschlossen bis"),
 ];
 
@@ -72,12 +72,14 @@ fn holidays_of_sheet(sheet: &Sheet) -> Result<HolidayList, ApiError> {
     if sheet.heading("date").is_none() {
         return Err(ApiError::invalid("the list has no column with the days; give it the heading `Date`"));
     }
-    let rows: Vec<Row> = sheet.rows.iter().filter_map(|row| sheet.row(row)).collect();
+    let rows: Vec<Row> = sheet.rows.iter().filter(|row| !row.is_marked).filter_map(|row| sheet.row(row)).collect();
     // One date such as 12/25/2027 decides the order of day and month for all.
     let dates = || rows.iter().flat_map(|row| [row.cell("date"), row.cell("until")]).flatten();
     let needs = |month_first: bool| dates().any(|date| read_day(date, Some(month_first)).is_ok() && is_only_order(date, month_first));
     let month_first = (needs(true) != needs(false)).then(|| needs(true));
     let mut list = HolidayList { remarks: sheet.all_remarks(), ..HolidayList::default() };
+    list.left_out
+        .extend(sheet.rows.iter().filter(|row| row.is_marked).map(|row| format!("row {}: it is hidden or struck through", row.number)));
     for row in &rows {
         match holiday(row, month_first) {
             Ok(holiday) => list.holidays.push(holiday),
@@ -112,7 +114,8 @@ fn holiday(row: &Row, month_first: Option<bool>) -> Result<Holiday, String> {
         to: time("to").transpose()?,
         title: row.line("title").unwrap_or_default().chars().take(TITLE_LEN_MAX).collect::<String>().into(),
     };
-    // An export of a calendar ends a whole day at midnight of the next.
+    // An export of a calendar ends a whole day at 23:59, or at midnight of the next.
+    holiday.to.take_if(|to| *to == TimeOfDay(23 * 60 + 59));
     holiday.from.take_if(|from| from.0 == 0);
     if holiday.to.take_if(|to| to.0 == 0).is_some() {
         holiday.until = holiday.until.map(|last| if last > holiday.date { day_before(&last).into() } else { last });
