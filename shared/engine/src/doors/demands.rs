@@ -2,7 +2,7 @@
 //!
 //! `identification` asks for the PIN, and `control` for the second person.
 
-use super::rules::view::View;
+use super::rules::{self, view::View};
 use crate::core::local_time;
 use crate::core::schedules::Hours;
 use crate::state::State;
@@ -11,18 +11,10 @@ use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::resource::{DemandTimes, Device};
 use spalla_shared::time::Timestamp;
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Demanded {
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Demanded {
     pub pin: bool,
     pub two_people: bool,
-}
-
-/// What an entry through `door` needs at the time of day `at`. A reader with the older key `requires_pin` counts for its door, so this reads
-/// all devices: it is for pages and reports.
-pub fn at(state: &State, door: &DeviceId, at: Timestamp) -> Demanded {
-    let declared = of_door(state, door, at);
-    let mut devices = state.devices.values().map(|known| &known.device);
-    Demanded { pin: declared.pin || devices.any(|reader| reader.requires_pin && reader.opens.as_ref() == Some(door)), ..declared }
 }
 
 /// Whether whoever enters at `reader` types their PIN after the card.
@@ -37,8 +29,8 @@ pub(crate) fn of_door(state: &State, door: &DeviceId, at: Timestamp) -> Demanded
     let Some(device) = state.device(door) else { return Demanded::default() };
     let holds = |times: &DemandTimes| {
         let site = door.site();
-        let hours = times.schedule.as_ref().and_then(|schedule| Hours::find(state, schedule, &site));
-        hours.is_none_or(|hours| Hours { keeps_weekday: true, ..hours }.include(local_time::of_site(state, &site).rules.to_wall(at)))
+        let wall = || local_time::of_site(state, &site).rules.to_wall(at);
+        times.schedule.as_ref().is_none_or(|schedule| rules::is_scheduled(state, schedule, &site, true, wall()))
     };
     let [pin, two_people] = device.demands.each().map(|times| times.is_some_and(holds));
     Demanded { pin, two_people }

@@ -3,7 +3,7 @@
 pub mod blocks;
 pub mod commands;
 pub mod control;
-pub mod demands;
+pub(crate) mod demands;
 pub mod device_command_conflict;
 pub mod device_test;
 pub mod door_control;

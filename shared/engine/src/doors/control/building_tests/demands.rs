@@ -2,7 +2,6 @@
 
 use super::*;
 use crate::declare::{gains, validation};
-use crate::doors::demands::{self, Demanded};
 use crate::state::effect::Request;
 use crate::state::gain::GainKind;
 use crate::state::pending_change::Change;
@@ -41,11 +40,8 @@ fn duress_records(campus: &Campus) -> usize {
 #[test]
 fn a_pin_is_demanded_during_its_schedule_on_every_way_in_and_at_no_exit() {
     let mut campus = campus("demands: { card_and_pin: { schedule: night } }");
-    let demanded = |campus: &Campus| demands::at(&campus.mesh.state, &"hq/door-1".into(), campus.mesh.at);
     assert_eq!([ANNA, BEN, VISITOR_PASS].map(|data| campus.present(HQ, data)), ["granted"; 3]);
-    assert_eq!(demanded(&campus), Demanded::default());
     campus.advance(10 * HOUR);
-    assert_eq!(demanded(&campus), Demanded { pin: true, two_people: false });
     let steps = [ANNA, &pin("b"), ANNA, &pin("a"), BEN, VISITOR_PASS, ANNA_LEAVES];
     assert_eq!(
         steps.map(|data| campus.present(HQ, data)),
