@@ -118,11 +118,11 @@ fn invite(mut event: Event, visit: &Visit) -> Event {
 }
 
 /// Calendars ignore an event with a lower sequence than they have. Visits count their changes separately and leave the state, so a series
-/// also counts the seconds from its invitation to its last change.
+/// counts the tenths of a second from its invitation to its last change instead.
 fn revise(event: &mut Event, visits: &[Entry]) {
-    let sequence = |(_, visit): &Entry| {
-        let age_s = occurrence(visit).map_or(0, |_| visit.changed_at.since(visit.created_at) / 1_000);
-        visit.journey.as_ref().map_or(0, |journey| journey.revision).saturating_add(u32::try_from(age_s).unwrap_or(u32::MAX))
+    let sequence = |(_, visit): &Entry| match occurrence(visit) {
+        Some(_) => i32::try_from(visit.changed_at.since(visit.created_at) / 100).unwrap_or(i32::MAX).unsigned_abs(),
+        None => visit.journey.as_ref().map_or(0, |journey| journey.revision),
     };
     event.sequence(visits.iter().map(sequence).max().unwrap_or(0));
     event.add_property("DTSTAMP", utc(visits.iter().map(|(_, visit)| visit.changed_at).max().unwrap_or_default()));
