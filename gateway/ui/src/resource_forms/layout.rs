@@ -205,9 +205,7 @@ async fn choices_of_visit_kind(client: &Client) -> Result<visit_kind::Choices, A
     // People who see only some buildings get none.
     let declared = async |kind: &str| documents(client, kind).await.unwrap_or_default();
     let choice = |document: &Value| Choice::titled(document["name"].clone(), shown_title(document));
-    // An area often has the name of its door.
-    let detail = Some(crate::translations::text(&client.language, "form-visit-kinds-area", &[]));
-    let mut places: Vec<Choice> = declared("area").await.iter().map(|area| Choice { detail: detail.clone(), ..choice(area) }).collect();
+    let mut places: Vec<Choice> = declared("area").await.iter().map(choice).collect();
     places.extend(door_choices(client).await?);
     let mut papers = Vec::new();
     for register in declared("register").await {

@@ -203,7 +203,6 @@ form-visit-kinds-at_tablet = Besucher können sie am Tablet wählen
 form-visit-kinds-section-pass = Wo und wann der Ausweis öffnet
 form-visit-kinds-schedule = Besuchszeiten
 form-visit-kinds-schedule-hint = Einer der Zeitpläne unter Zutritt. Der Weg hinaus ist immer offen.
-form-visit-kinds-area = Bereich
 form-visit-kinds-opens = Außer den Eingängen
 form-visit-kinds-section-fields = Was gefragt wird
 form-visit-kinds-fields = Felder

@@ -203,7 +203,6 @@ form-visit-kinds-at_tablet = Visitors can choose it at the tablet
 form-visit-kinds-section-pass = Where and when the pass opens
 form-visit-kinds-schedule = Visiting hours
 form-visit-kinds-schedule-hint = One of the schedules under Access. The way out is always open.
-form-visit-kinds-area = Area
 form-visit-kinds-opens = Besides the entrances
 form-visit-kinds-section-fields = What is asked
 form-visit-kinds-fields = Fields
