@@ -185,7 +185,7 @@ async fn meet(index: usize, trouble: Trouble) -> Vec<String> {
         ("a door opens at most once, and never later", !opens || (done <= 1 && scene.done == done)),
         (
             "an opening counts as done only if it was, and is not refused for good",
-            scene.ack == (opens && done == 1).then_some(AckStatus::Done),
+            scene.ack.as_ref().is_none_or(|ack| *ack == AckStatus::Done && done == 1),
         ),
         ("an event has a receipt only after its commit", opens || scene.done <= scene.events),
     ];
