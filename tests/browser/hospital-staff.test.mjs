@@ -150,5 +150,7 @@ test("the page of a person has their attributes, certificates and photo", async 
   await until("the shift has changed", async () => /Shift\s+Day/.test(await page.innerText("#sources")));
   await until("the photo is shown", () => page.locator("img.person-photo").evaluate((image) => image.naturalWidth === 1));
   await page.save("person");
+  await page.press("Remove the photo");
+  await page.locator("img.person-photo").waitFor({ state: "detached" });
   assert.equal(await staff.verdict(ICU, "Nina Reyes", "2028-01-18T03:00"), "no rule");
 });

@@ -4,6 +4,7 @@ use super::world::World;
 use crate::command::Command;
 use crate::declare::deploy::ENTRY_RESOURCES_MAX;
 use crate::declare::kinds::deployable;
+use crate::state::TimerKind;
 use crate::state::effect::Owner;
 use crate::state::pool::Lease;
 use spalla_shared::id::{Actor, DeviceId, GroupId, NodeId, SiteId};
@@ -29,6 +30,8 @@ pub fn create_world(at: Timestamp, mut resources: Vec<Resource>) -> Result<World
             crate::declare::validation::deploy(&world.state, batch.to_vec(), Actor::system()).map_err(|rejection| rejection.to_string())?;
         world.apply(deploy).reply.map_err(|rejection| rejection.to_string())?;
     }
+    // A scenario is about flows, and would take these reminders for their work items.
+    world.state.timers.retain(|timer| !matches!(timer.kind, TimerKind::CertificateReview));
     let devices: Vec<DeviceId> = world.state.devices.keys().cloned().collect();
     let sites: BTreeSet<SiteId> = devices.iter().map(DeviceId::site).collect();
     for (node, site) in (1..).map(NodeId).zip(sites) {
