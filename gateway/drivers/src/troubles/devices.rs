@@ -19,7 +19,7 @@ use tokio::time::{sleep, timeout};
 pub async fn start(driver: &str, gateway: SocketAddr, scene: &Shared) -> (&'static str, String) {
     let scene = scene.clone();
     match driver {
-        "modbus" => ("waveshare-strike", format!("port: '{}', framing: tcp", on_bus(scene, modbus).await)),
+        "modbus" => ("waveshare-strike", format!("port: '{}'", on_bus(scene, modbus).await)),
         "osdp" => {
             let reader = Arc::new(Mutex::new(Reader::default()));
             ("osdp-door", format!("port: '{}'", on_bus(scene, move |frame, scene| reader.lock().answer(frame, scene)).await))
