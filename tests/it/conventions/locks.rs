@@ -222,7 +222,7 @@ async fn a_tasmota_relay_receives_its_pulse_length_and_acknowledges_without_an_i
     assert_eq!((&*message.topic, &message.payload[..]), ("cmnd/strike_1/Power1", &b"OFF"[..]));
     let unmatched = node.api.metric("spalla_acks_unmatched_total").await;
     publish(&relay, "stat/strike_1/RESULT", r#"{"POWER":"ON"}"#).await;
-    assert_eq!(node.api.metric("spalla_acks_unmatched_total").await, unmatched + 2, "as an ack of `unlock` and of `release`");
+    assert_eq!(node.api.metric("spalla_acks_unmatched_total").await, unmatched + 3, "as an ack of each of the three openings");
     relay.publish("stat/strike_1/RESULT", br#"{"POWER":"OFF"}"#, true).await.expect("acknowledged");
     let running = node.api.get(&format!("/instances/{lock}")).await;
     assert!(running.data()["ended_at"].is_null(), "{}", running.text);
