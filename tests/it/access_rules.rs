@@ -20,7 +20,7 @@ const RESOURCES: &str = "
 { kind: device, id: hq/lab, profile: room-lock, title: Laboratory }
 { kind: device, id: hq/reader, profile: card-reader, opens: hq/lab }
 { kind: area, name: labs, doors: [ hq/lab ] }
-{ kind: holiday-calendar, name: days, title: Days off, holidays: [ { date: '2027-01-01' } ] }
+{ kind: holiday-calendar, name: days, title: Days off, holidays: [ { date: '2027-01-01' }, { date: '07-01', until: '07-07' } ] }
 { kind: site, name: hq, title: Head office, time_zone: Asia/Kolkata, holiday_calendar: days }
 { kind: schedule, name: office, title: Office hours, hours: [ { days: [ mon, tue, wed, thu, fri ], from: '07:00', until: '20:00' } ] }
 { kind: access-group, name: lab, title: Lab staff }
