@@ -42,7 +42,7 @@ async fn rules_are_saved_only_as_previewed_and_nothing_typed_is_lost() {
     }
     let mut rule = vec![("title", "All"), ("departments", "IT"), ("doors", "hq/front"), ("action", "save")];
     let first = send("/access/new-rule", &rule).await.text;
-    assert!(first.contains("1 person gains access") && first.contains("Zoe Zander") && first.contains("rules only"), "{first}");
+    assert!(first.contains("1 person gains access") && first.contains("Zoe Zander") && first.contains("1 person gets access:"), "{first}");
     rule[1] = ("everybody", "yes");
     rule.push(("previewed", between(&first, "name=\"previewed\" value=\"", "\"")));
     let second = send("/access/new-rule", &rule).await.text;
