@@ -353,9 +353,13 @@ fn show_door(control: &DoorControl) {
         },
     }
     for (label, times) in ["card and PIN", "two people"].into_iter().zip(control.demands.each()) {
-        outln!("{label:17}{}", times.map_or("never", |times| times.schedule.as_deref().unwrap_or("always")));
+        if let Some(times) = times {
+            outln!("{label:17}{}", times.schedule.as_deref().unwrap_or("always"));
+        }
     }
-    outln!("longer opening   {}", id(&control.longer_opening_for));
+    if let Some(group) = &control.longer_opening_for {
+        outln!("longer opening   {}", cell(&group.id));
+    }
     outln!("alarm held       {}", control.held_after_seconds.map_or_else(|| "off".into(), |seconds| format!("after {seconds} s")));
     let forced = match (control.alarm_when_forced, control.reports_exits) {
         (false, _) => "off",
