@@ -1,6 +1,7 @@
 //! What a plan does besides doors, in whichever group runs it: its record, its event, its outputs, and the question for its all-clear.
 
-use super::{inputs, messages, outputs};
+use super::messages::{self, describe, text_or_null};
+use super::{inputs, outputs};
 use crate::core::context::ApplyContext;
 use crate::core::relay::{self, Receivers};
 use crate::core::work_items;
@@ -114,19 +115,4 @@ fn raise(context: &mut ApplyContext, running: &RunningPlan, kind: OwnEvent) {
     let site = &running.site;
     let event = context.new_event(kind, format!("/sites/{site}"), Some(site.as_str().into()), Value::object(describe(running)));
     relay::raise(context, event, Receivers::All(OutboxClass::State));
-}
-
-pub(super) fn describe(running: &RunningPlan) -> Vec<(&'static str, Value)> {
-    vec![
-        ("site", Value::from(running.site.as_str())),
-        ("plan", Value::from(running.plan.short_name())),
-        ("title", Value::from(running.plan.shown_title())),
-        ("areas", Value::array(running.roll_call_areas().into_iter().map(Value::from).collect())),
-        ("isFire", Value::Bool(running.plan.fire)),
-        ("isDrill", Value::Bool(running.purpose != Purpose::Real)),
-    ]
-}
-
-pub(super) fn text_or_null(text: Option<&Arc<str>>) -> Value {
-    text.cloned().map_or(Value::Null, Value::String)
 }

@@ -1,6 +1,5 @@
 //! The messages of a plan: at its start, when it outlasts a fire, and the all-clear.
 
-use super::announcement::{describe, text_or_null};
 use crate::core::context::ApplyContext;
 use crate::state::changes::Topic;
 use crate::state::effect::{Effect, EffectClass, Owner, Request};
@@ -128,4 +127,20 @@ fn request(running: &RunningPlan, row: &Message, instruction: Option<&Arc<str>>,
 
 fn open(context: &mut ApplyContext, request: Request) -> EffectId {
     context.open_effect(Owner::Detached, EffectClass::Neutral, context.now.plus(DEADLINE_MS), request)
+}
+
+/// The data of its events and messages.
+pub(super) fn describe(running: &RunningPlan) -> Vec<(&'static str, Value)> {
+    vec![
+        ("site", Value::from(running.site.as_str())),
+        ("plan", Value::from(running.plan.short_name())),
+        ("title", Value::from(running.plan.shown_title())),
+        ("areas", Value::array(running.roll_call_areas().into_iter().map(Value::from).collect())),
+        ("isFire", Value::Bool(running.plan.fire)),
+        ("isDrill", Value::Bool(running.purpose != Purpose::Real)),
+    ]
+}
+
+pub(super) fn text_or_null(text: Option<&Arc<str>>) -> Value {
+    text.cloned().map_or(Value::Null, Value::String)
 }
