@@ -4,8 +4,6 @@
 //! code -> `treat_as` of the device -> `reported_as` of its profile or connector -> `ignored_codes` -> unmapped: counted and shown
 //! ```
 
-use super::event_admission::{ADMITTED, EXIT_REQUESTED, PRESENTED, check_event};
-use super::profile::Profile;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -48,29 +46,6 @@ fn rows(table: &CodeTable, fits: impl Fn(&str) -> bool) -> Vec<Arc<str>> {
     table.iter().filter(|(_, patterns)| patterns.iter().any(|pattern| fits(pattern))).map(|(name, _)| name.clone()).collect()
 }
 
-impl Profile {
-    /// Whether a code with this meaning has an effect on a device of this profile.
-    pub fn understands(&self, name: &str) -> bool {
-        self.declares_event(name) || self.has_property(name) || (name == EXIT && self.declares_event(ADMITTED))
-    }
-
-    /// What a code can be treated as. A bare code never opens a door, and never stands in for the reading of a level.
-    pub fn treatments(&self, opens_door: bool) -> Vec<&str> {
-        let events = self.capabilities.iter().flat_map(|capability| capability.events.keys()).map(|name| &**name);
-        let is_offered = |name: &&str| {
-            ![PRESENTED, EXIT_REQUESTED, EXIT, NOTHING].contains(name)
-                && !self.is_level(name)
-                && check_event(self, opens_door, name).is_ok()
-        };
-        let mut all: Vec<&str> = events.filter(is_offered).collect();
-        if all.contains(&ADMITTED) {
-            all.push(EXIT);
-        }
-        all.push(NOTHING);
-        all
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -93,14 +68,5 @@ mod tests {
             let meaning = Meaning::find(&reported_as, &ignored, code);
             assert_eq!((meaning.names.join(" ").as_str(), meaning.is_known), (names, is_known), "{code}");
         }
-    }
-
-    #[test]
-    fn no_code_can_be_treated_as_a_request_to_open() {
-        let events = r#"{"presented": {}, "exit-requested": {}, "passed": {}, "admitted": {}, "tampered": {}}"#;
-        let text = format!(r#"{{"name": "it", "version": 1, "capabilities": [{{"id": "it", "type": "reader", "events": {events}}}]}}"#);
-        let profile: Profile = serde_json::from_str(&text).unwrap();
-        assert_eq!(profile.treatments(false), ["admitted", "tampered", "exit", "nothing"]);
-        assert_eq!(profile.treatments(true), ["admitted", "passed", "tampered", "exit", "nothing"]);
     }
 }

@@ -2,7 +2,6 @@
 
 use super::codes::{CodeTable, EXIT, Meaning};
 use super::convention::{BoundedBy, Parameter};
-use super::event_admission::ADMITTED;
 use crate::value::Value;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -149,7 +148,7 @@ impl DriverSpec {
             // Check-out, and the end of overtime. Whoever takes a break may stay in the building.
             (Protocol::Zkteco, "1" | "5") => Meaning::of(EXIT),
             // In doubt, a person is on the roll call. 255: no key for a state was pressed.
-            (Protocol::Zkteco, _) => Meaning { is_known: matches!(code, "0" | "2" | "3" | "4" | "255"), ..Meaning::of(ADMITTED) },
+            (Protocol::Zkteco, _) => Meaning { is_known: matches!(code, "0" | "2" | "3" | "4" | "255"), ..Meaning::of("admitted") },
             _ => Meaning::find(&self.reported_as, &self.ignored_codes, code),
         }
     }

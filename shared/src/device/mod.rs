@@ -20,6 +20,7 @@ mod payload;
 mod profile;
 mod safety_rules;
 mod setpoint;
+mod treatments;
 pub mod wiring;
 
 pub use event_admission::{ADMITTED, EXIT_REQUESTED, EventRejection, PASSED, PRESENTED, check_event};
