@@ -176,6 +176,7 @@ pub const DECLARED: &str = "
     SetSiteAddress DemoteMember PreviewPromotion PromoteGateway
     CreateLoginCode SendLoginMail ExportPersonalData ErasePerson RemoveLogin EndSessions ListTokens CreateToken RemoveToken RenewToken
     PreviewErasure ShowPersonSources ChangePerson ShowSetup ShowChangeOver DeclineChangeOver ReadPeopleSheet ReadHolidayList ReadDoorSheet
+    SavePeopleList ListAttributes ShowPersonPhoto SetPersonPhoto RemovePersonPhoto
     ShowHistory PruneHistory ConfirmArchive ChangeOrganisation SetLogo RemoveLogo TestPolicies
     FindLogin ListOperations PreviewGroupMembers ShowDoorHistory ExportDoorHistory MakeRecording
     ListConnections ShowConnection CheckConnection RunFeed ConfirmFeedDeletions ShowMail SetMailServer RemoveMailServer SendTestMail

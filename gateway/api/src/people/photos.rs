@@ -1,6 +1,6 @@
 //! The photo of a person, by which guards recognise the holder of a card.
 
-use crate::Access::Needs;
+use crate::Access::{Needs, NeedsEither};
 use crate::content::{File, Raw};
 use crate::{Data, Scope, endpoints};
 use serde::{Deserialize, Serialize};
@@ -8,14 +8,14 @@ use spalla_shared::verb::Verb;
 use utoipa::ToSchema;
 
 endpoints! {
-    /// The photo. Also needs the permission `people` or `open`.
+    /// The photo of a person.
     ShowPersonPhoto {
         route: GET "/api/v1/people/{person}/photo",
         path: { person: String },
         response: Raw,
         media_types: ["image/*"],
         errors: { 404: "No such person, or no photo" },
-        access: Needs(Verb::View, Scope::Any),
+        access: NeedsEither(Verb::People, Verb::Open, Scope::Mesh),
     }
 
     /// Replaces the photo: JPEG, PNG or WebP of at most 2 MiB.

@@ -8,9 +8,7 @@ use spalla_api::content::{File, Raw};
 use spalla_api::people::photos::{PHOTO_SIZE_MAX, PersonPhoto, RemovePersonPhoto, SetPersonPhoto, ShowPersonPhoto};
 use spalla_api::{ApiError, Data};
 use spalla_engine::State;
-use spalla_engine::core::permission::Place;
 use spalla_shared::resource::{FileId, Person, Picture, Resource};
-use spalla_shared::verb::Verb;
 
 pub fn routes() -> Routes {
     Routes::default().serve(show).serve(set).serve(remove)
@@ -22,10 +20,7 @@ pub(super) async fn read(app: &App, person: &str) -> Option<Picture> {
     as_photo(app.files.get(&file).await?)
 }
 
-async fn show(app: App, principal: Principal, ShowPersonPhoto { person }: ShowPersonPhoto) -> Result<Raw, ApiError> {
-    if principal.require(&app, Verb::Open, &Place::Anywhere).is_err() {
-        principal.require(&app, Verb::People, &Place::Everywhere)?;
-    }
+async fn show(app: App, ShowPersonPhoto { person }: ShowPersonPhoto) -> Result<Raw, ApiError> {
     let photo = read(&app, &person).await.ok_or_else(|| ApiError::not_found(format!("there is no photo of `{person}`")))?;
     Ok(Raw(pictures::response(photo, false)))
 }
