@@ -93,8 +93,6 @@ pub const SITE_FIRST: u32 = 4;
 pub const FIELDS: u32 = 4;
 /// Monitors, with the commands `ReportReadings` and `SealReadings`.
 pub const MONITORS: u32 = 4;
-/// The visits of a series have an `occurrence`.
-pub const OCCURRENCES: u32 = 4;
 /// The command `ChangeReach`: people choose their channels, and have devices for push messages.
 pub const CHANNELS: u32 = 4;
 /// The command `DeclineVersion`.

@@ -48,6 +48,11 @@ impl State {
         self.person(id).map(|person| &*person.name).filter(|name| !name.is_empty())
     }
 
+    /// Whether several declared people have this name.
+    pub fn is_shared_name(&self, name: &str) -> bool {
+        self.people.is_shared_name(name)
+    }
+
     /// The name of a person, followed by their id if somebody else has that name too. For every row, list and export; not for `apply`.
     pub fn distinct_name(&self, id: &str) -> Option<String> {
         let name = self.known_name(id)?;

@@ -44,9 +44,9 @@ impl System {
         // A system would store `10-44840`, but its readers report one number, in a notation that only `reported` can tell.
         let has_facility =
             number.split_once('-').is_some_and(|(facility, rest)| [facility, rest].iter().all(|part| part.parse::<u64>().is_ok()));
-        let is_told =
+        let is_reported =
             self.card_format.iter().flat_map(|formats| &formats.0).any(|one| one.reported.is_some() && one.as_reported(card).is_some());
-        (!has_facility || is_told).then_some(number)
+        (!has_facility || is_reported).then_some(number)
     }
 
     /// The connections to which this site group writes, or has written.

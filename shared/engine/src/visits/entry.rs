@@ -16,7 +16,6 @@ use crate::state::visit::{Booking, Visit};
 use sha2::{Digest, Sha256};
 use spalla_shared::id::{Actor, InstanceId};
 use spalla_shared::names::name_key;
-use spalla_shared::semantics::OCCURRENCES;
 use spalla_shared::time::Timestamp;
 
 /// Visits of one invitation: every working day of a year.
@@ -64,7 +63,7 @@ pub(crate) fn invite(
         if let Some(journey) = visit.journey.as_deref_mut().filter(|_| !repeats.is_empty()) {
             journey.series = Some(id.clone());
             let days = from.since(booking.terms.from).saturating_add(DAY_MS / 2) / DAY_MS;
-            journey.occurrence = (context.state.semantics >= OCCURRENCES).then(|| booking.terms.from.plus(days * DAY_MS));
+            journey.occurrence = context.state.rules().has_occurrences().then(|| booking.terms.from.plus(days * DAY_MS));
         }
         visits.push((own_id, visit));
     }

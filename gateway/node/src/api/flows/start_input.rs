@@ -146,7 +146,7 @@ impl<'a> StartInput<'a> {
             }
             InputKind::Requester => {
                 let name = mesh.name_for_guests(self.starter);
-                property.insert("default".into(), if mesh.people.is_shared_name(&name) { self.starter.into() } else { name.into() });
+                property.insert("default".into(), if mesh.is_shared_name(&name) { self.starter.into() } else { name.into() });
                 Vec::new()
             }
             _ => Vec::new(),

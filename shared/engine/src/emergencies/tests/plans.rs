@@ -357,7 +357,7 @@ fn a_plan_that_locks_keeps_no_one_in_during_a_fire_and_everybody_out_after_it() 
 fn a_silent_plan_stays_silent_around_a_fire_whose_people_wait_for_its_all_clear() {
     let plans = "{ kind: emergency-plan, name: fire, fire: true, doors: [ { mode: release } ], tell: [ { to: inside } ] }\n---
 { kind: emergency-plan, name: raid, doors: [ { mode: lock } ], tell: [ { to: 'role:guard' } ] }";
-    let told_inside = |building: &Building| {
+    let sent_inside = |building: &Building| {
         let all = messages(building, &["plan", "hasEnded", "isAfterFire"]);
         all.iter().filter_map(|message| message.strip_prefix("site:hq ")).collect::<Vec<_>>().join(", ")
     };
@@ -370,13 +370,13 @@ fn a_silent_plan_stays_silent_around_a_fire_whose_people_wait_for_its_all_clear(
                 "fire" => building.confirm_fire(),
                 _ => end(&mut building, "fire"),
             }
-            assert!(!told_inside(&building).contains("raid"), "{steps}");
+            assert!(!sent_inside(&building).contains("raid"), "{steps}");
         }
         let shown = &building.group.state.emergencies()[0];
         assert!(!shown.is_after_fire && !shown.has_roll_call, "{steps}: the pages of visitors would name it");
-        assert_eq!(told_inside(&building), if must_wait { r#""fire" true true"# } else { "" }, "{steps}");
+        assert_eq!(sent_inside(&building), if must_wait { r#""fire" true true"# } else { "" }, "{steps}");
         end(&mut building, "raid");
-        assert_eq!(told_inside(&building), if must_wait { r#""fire" true null"# } else { "" }, "{steps}");
+        assert_eq!(sent_inside(&building), if must_wait { r#""fire" true null"# } else { "" }, "{steps}");
     }
 }
 

@@ -3,6 +3,11 @@
 use super::Rules;
 
 impl Rules {
+    /// The visits of a series have an `occurrence`, by which calendars know them. Before, each was a meeting of its own.
+    pub fn has_occurrences(self) -> bool {
+        self.0 >= 4
+    }
+
     /// The register holds `VISITS_MAX` visits, and records when it evicts some. Before, it held far fewer.
     pub fn has_large_visit_register(self) -> bool {
         self.0 >= 3
