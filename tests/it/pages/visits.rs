@@ -103,6 +103,7 @@ impl Building {
         });
         earlier.await;
         let devices = (Device::connect(&gate, Version::V5).await, Device::connect(&reader, Version::V5).await);
+        devices.0.subscribe_to_commands().await.expect("subscribed");
         for device in [&gate, &reader] {
             wait_device_online(node, "site:hq", device).await;
         }
