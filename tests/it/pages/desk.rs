@@ -9,7 +9,7 @@ use spalla_tests::{Api, Mesh, until};
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 
 const PASSPORT: &str = include_str!("../../fuzz/seeds/scan/passport");
 const EXPIRED: &str = include_str!("../../fuzz/seeds/scan/expired");
@@ -277,10 +277,19 @@ async fn printer(labels: Received, is_empty: Arc<AtomicBool>) -> String {
     let address = listener.local_addr().expect("an address").to_string();
     tokio::spawn(async move {
         while let Ok((mut stream, _)) = listener.accept().await {
-            let status =
-                format!("\x02030,{},0\x03\r\n\x02001,0,0,1,0,2\x03\r\n\x021234,0\x03\r\n", u8::from(is_empty.load(Ordering::SeqCst)));
-            let mut job = String::new();
-            if stream.write_all(status.as_bytes()).await.is_ok() && stream.read_to_string(&mut job).await.is_ok() && job.contains("^XA") {
+            let (reader, mut writer) = stream.split();
+            let (mut lines, mut job) = (BufReader::new(reader).lines(), String::new());
+            while let Ok(Some(line)) = lines.next_line().await {
+                if line == "~HS" {
+                    let empty = u8::from(is_empty.load(Ordering::SeqCst));
+                    let first = format!("\x02030,{empty},0,0406,000,0,0,0,000,0,0,0\x03\r\n");
+                    let status = first + "\x02001,0,0,0,1,2,6,0,00000000,1,000\x03\r\n\x021234,0\x03\r\n";
+                    writer.write_all(status.as_bytes()).await.expect("the gateway reads the status");
+                } else if !line.starts_with('~') {
+                    job += &(line + "\n");
+                }
+            }
+            if job.contains("^XA") {
                 labels.lock().expect("a lock").push(job);
             }
         }
