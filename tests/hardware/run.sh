@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Tests a real gateway against other people's implementations of readers, relays, cameras, alarm panels and printers, which it installs
-# in target/hardware. Missing Debian packages are installed with apt-get. Uses only pseudo-terminals and loopback.
+# Tests a real gateway against other people's implementations of readers, relays, cameras, alarm panels, printers, calendars and
+# metrics, which it installs in target/hardware. Missing Debian packages are installed with apt-get.
+# Uses only pseudo-terminals and loopback.
 #
 #   tests/hardware/run.sh                 all test_*.py, against $SPALLA, or else a debug build that it makes
 #   tests/hardware/run.sh test_osdp -v    with arguments for unittest
@@ -33,6 +34,12 @@ mkdir -p "$COUNTERPARTS"
   if [ "${#missing[@]}" -gt 0 ]; then
     as_root apt-get update -qq
     as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
+  fi
+  if [ ! -x "$COUNTERPARTS/promtool" ]; then
+    # Installing the package would start a server.
+    (cd "$COUNTERPARTS" && { apt-get download -qq prometheus 2>/dev/null || { as_root apt-get update -qq && apt-get download -qq prometheus; }; })
+    dpkg-deb --fsys-tarfile "$COUNTERPARTS"/prometheus_*.deb | tar -x -C "$COUNTERPARTS" --strip-components 3 ./usr/bin/promtool
+    rm "$COUNTERPARTS"/prometheus_*.deb
   fi
   wanted=$({ pwd && python3 --version && cat requirements.txt package.json; } | cksum)
   if [ "$(cat "$COUNTERPARTS/installed" 2>/dev/null)" != "$wanted" ]; then
