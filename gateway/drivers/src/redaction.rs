@@ -186,7 +186,7 @@ mod tests {
     use super::*;
 
     fn redacted(json: &str, keep: Keep) -> String {
-        let definition = r#"{"keep": ".state == \"unlocked\" or .type == 4097", "examples": ["Vera"]}"#;
+        let definition = r#"{"keep": ".state == \"unlocked\" or .event_type_id == 4097", "examples": ["Vera"]}"#;
         Redactor::new(&Value::from_json(definition).unwrap()).value(&Value::from_json(json).unwrap(), keep).to_json()
     }
 
