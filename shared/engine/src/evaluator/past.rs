@@ -67,7 +67,7 @@ impl Past {
         Self {
             door: describe(&mut timeline, &mut numbers, &today, &id),
             basis: basis(&today, &id),
-            state: today.clone(),
+            state: undo::copy(&today),
             today,
             id,
             numbers,

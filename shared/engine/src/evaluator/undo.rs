@@ -163,6 +163,17 @@ pub(super) fn set_block(state: &mut State, id: &Arc<str>, target: &BlockTarget, 
     }
 }
 
+/// The copy in which changes are undone. A block of a card that no one has any more must stop the number that is made up for it.
+pub(super) fn copy(today: &State) -> State {
+    let mut state = today.clone();
+    for block in today.all_blocks() {
+        if let BlockTarget::Medium(id) = &block.target {
+            set_block(&mut state, &block.id, &BlockTarget::Medium(badge_id(today, id)), true);
+        }
+    }
+    state
+}
+
 /// Whom a block stops.
 pub(super) fn blocked_person(state: &State, target: &BlockTarget, at: Timestamp) -> Option<PersonId> {
     match target {
