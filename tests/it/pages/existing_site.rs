@@ -83,7 +83,7 @@ async fn holidays_fill_the_form(olga: &Browser) {
 
 /// Of the first field with this name.
 fn value(page: &str, name: &str) -> String {
-    unescape(&between(page, &format!("name=\"{name}\" value=\""), "\"").replace("&quot;", "\""))
+    unescape(&between(page, &format!("name=\"{name}\" value=\""), "\"").replace("&quot;", "\"").replace("&lt;", "<").replace("&gt;", ">"))
 }
 
 async fn declared(olga: &Browser, resource: &str) -> Value {
