@@ -19,7 +19,7 @@ fn a_schema_violation_has_its_code_whatever_its_message_contains() {
         let error = read(text).unwrap_err().remove(0);
         (error.code, error.message, error.suggestion)
     };
-    let (code, message, hint) = first("{ kind: role, name: a, 'x; y is missing': 1 }");
+    let (code, message, hint) = first("{ kind: role, name: a, allows: [ view ], 'x; y is missing': 1 }");
     assert_eq!((&*code, &*message), ("unknown-key", "role: unknown key `x; y is missing`"));
     assert!(hint.is_some_and(|hint| hint.starts_with("expected one of")));
     let (code, message, hint) = first("{ kind: webhook, name: a, authentication: {}, events: [ { type: a } ] }");
