@@ -17,8 +17,8 @@ if [ "${#missing[@]}" -gt 0 ]; then
 fi
 cargo build --locked --manifest-path ../../Cargo.toml
 npm ci --engine-strict --loglevel=error --no-audit --no-fund
-long=(links.test.mjs enterprise-size.test.mjs pictures.test.mjs screens.test.mjs builder-lorry.test.mjs food-plant-outages.test.mjs
-  food-plant-weighbridge.test.mjs food-plant-yard.test.mjs hospital-fridge.test.mjs)
+long=(links.test.mjs enterprise-size.test.mjs pictures.test.mjs screens.test.mjs builder.test.mjs builder-lorry.test.mjs
+  food-plant-cold-store.test.mjs food-plant-outages.test.mjs food-plant-weighbridge.test.mjs food-plant-yard.test.mjs hospital-fridge.test.mjs)
 if [ "${1:-}" = --long ]; then
   set -- "${long[@]}"
 elif [ $# = 0 ]; then
