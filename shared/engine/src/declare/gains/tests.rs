@@ -55,6 +55,26 @@ fn what_is_declared_again_gains_nothing() {
 }
 
 #[test]
+fn a_meaning_of_a_code_that_silences_an_alarm_is_a_gain() {
+    let mut mesh = company();
+    let events = "presented: { title: Presented }, tampered: { title: Tampered, alarm: true }, humming: { title: Humming }";
+    let profile =
+        format!("{{ kind: profile, name: guarded, version: 1, capabilities: [ {{ id: reader, type: reader, events: {{ {events} }} }} ] }}");
+    let device = |codes: &str| read(&format!("{{ kind: device, id: hq/guarded, profile: guarded, treat_as: {{ {codes} }} }}"));
+    let resources = [read(&profile), device("lid: tampered, fan: humming")].concat();
+    mesh.apply(validation::deploy(&mesh.state, resources, Actor::system()).unwrap()).reply.unwrap();
+    for (codes, expected) in [
+        ("lid: nothing, fan: humming", "codes"),
+        ("lid: humming, fan: humming", "codes"),
+        ("fan: humming", "codes"),
+        ("lid: tampered, fan: nothing", ""),
+        ("lid: tampered, fan: tampered", ""),
+    ] {
+        assert_eq!(kinds(&mesh.state, &Change::Resources(device(codes))), expected, "{codes}");
+    }
+}
+
+#[test]
 fn each_key_that_gives_more_is_a_gain_and_each_that_takes_away_is_none() {
     let mesh = company();
     for (name, old, new, expected) in [

@@ -90,8 +90,10 @@ pub(super) fn handle_event(context: &mut ApplyContext, event: &Event, historical
         Report::Contact { is_open } => {
             // An event reports a change. A reading can also repeat the state, so it needs the one before it.
             let is_change = event.kind.starts_with(DEVICE_EVENTS) || event.data.get("previous").and_then(Value::as_bool) == Some(!is_open);
+            // Recording the movement removes the grants that it completes.
+            let held_from = opening::held_from(context.state, &door, context.now);
             if let Some(movement) = contact::record(context, &door, ContactReading { is_open, is_change, at, historical }) {
-                watch_movement(context, &door, movement, at);
+                watch_movement(context, &door, movement, at, held_from);
             }
         }
         Report::Unlocked => expect_passage(context, &door, at),
@@ -99,11 +101,10 @@ pub(super) fn handle_event(context: &mut ApplyContext, event: &Event, historical
     }
 }
 
-fn watch_movement(context: &mut ApplyContext, door: &DeviceId, movement: Movement, at: Timestamp) {
+fn watch_movement(context: &mut ApplyContext, door: &DeviceId, movement: Movement, at: Timestamp, held_from: Timestamp) {
     let now = context.now;
     let alarms = alarms_of(context.state, door);
     let is_expected = context.state.door_control.watches.get(door).is_some_and(|watch| at <= watch.expected_until);
-    let held_from = opening::held_from(context.state, door, now);
     let is_explained = is_expected || is_kept_open(context.state, door, now);
     if movement == Movement::Opened && !is_explained {
         modes::plans::record_exit(context, door, None);

@@ -1,6 +1,7 @@
 //! A building with the door `hq/door-1`, driven by log entries. The time starts on a Monday at 08:00 UTC.
 
 use super::alarms::known_contacts;
+use super::unlocking::Obstacle;
 use super::{needs_event, record_admission, refresh};
 use crate::command::{Command, Entry, HoldCommand, Reply, SiteCommand};
 use crate::core::context::ApplyContext;
@@ -233,13 +234,16 @@ fn a_hold_that_cannot_begin_now_is_refused() {
 }
 
 #[test]
-fn an_interlock_or_a_policy_ends_and_prevents_unlocking() {
+fn an_interlock_a_policy_or_a_demand_for_two_people_ends_and_prevents_unlocking() {
     let policy = json!({ "name": "vault", "mode": "enforce", "applies_to": { "actions": ["opening"], "areas": ["main"] }, "require": { "approval": {} } });
-    for is_interlock in [true, false] {
+    for obstacle in [Obstacle::Interlock, Obstacle::Policy, Obstacle::TwoPeople] {
         let mut building = Building::scheduled(None);
         building.wait(2 * HOUR);
-        if is_interlock {
+        if obstacle == Obstacle::Interlock {
             building.state.areas.get_mut("main").unwrap().interlock = true;
+        } else if obstacle == Obstacle::TwoPeople {
+            let door = &mut building.state.devices.get_mut(&DeviceId::new(DOOR)).unwrap().device;
+            door.demands = from_value(json!({ "two_people": {} })).unwrap();
         } else {
             building.state.policies.insert("vault".into(), Arc::new(from_value(policy.clone()).unwrap()));
         }

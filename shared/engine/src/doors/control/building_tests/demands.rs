@@ -120,15 +120,63 @@ fn a_spare_card_stands_for_its_holder_and_ends_in_a_building_that_is_cut_off() {
 }
 
 #[test]
-fn members_of_a_group_get_the_long_opening() {
+fn anti_passback_and_the_roll_call_count_a_spare_card_and_the_own_one_as_one_person() {
+    let mut campus = Campus::new("---\n{ kind: area, name: floor, doors: [ hq/door-1 ], anti_passback: { rule: hard } }");
+    let pass = |campus: &mut Campus, data: &str| {
+        assert_eq!(campus.present(HQ, data), "granted", "{data}");
+        campus.send(HQ, "door-1", PASSED_EVENT, "{}");
+        campus.advance(1_000);
+        campus.relay();
+        let inside = |group: &Harness| group.state.presence.iter().filter(|(_, seen)| seen.inside).map(|(id, _)| id.to_string()).collect();
+        let [at_site, in_mesh]: [Vec<String>; 2] = [&campus.sites[HQ], &campus.mesh].map(inside);
+        assert_eq!(at_site, in_mesh);
+        at_site
+    };
+    assert_eq!(pass(&mut campus, ANNA), ["anna@example.com"]);
+    campus.declare(&spare(""));
+    assert_eq!(campus.present(HQ, SPARE), "anti-passback");
+    assert!(pass(&mut campus, &ANNA_LEAVES.replace("1001", "7001")).is_empty());
+    assert_eq!(pass(&mut campus, SPARE), ["anna@example.com"]);
+    campus.advance(4 * HOUR);
+    assert_eq!(campus.present(HQ, ANNA), "anti-passback");
+    assert!(pass(&mut campus, ANNA_LEAVES).is_empty());
+}
+
+/// Ben gets an opening of ten seconds, and Anna one of three. The door may stand open for 30 seconds.
+fn campus_with_long_opening() -> Campus {
     let mut campus = campus("");
     let pulse = |millis: u32| format!("{{ class: opening, bound: {{ device: {{ pulse_ms: {millis} }} }}, ack: done }}");
     let (short, long) = (pulse(3_000), pulse(10_000));
     campus.declare(&format!(
         "{{ kind: profile, name: slow, version: 1, capabilities: [ {{ id: lock, type: lock, fail_mode: secure, commands: {{ unlock: {short}, unlock-long: {long} }} }} ] }}
 ---\n{{ kind: access-group, name: porters }}\n---\n{{ kind: person, id: ben, cards: [ '1003' ], access_groups: [ porters ] }}
----\n{{ kind: device, id: hq/door-1, profile: slow, longer_opening_for: porters }}"
+---\n{{ kind: device, id: hq/door-1, profile: slow, longer_opening_for: porters, alarms: {{ held_after_seconds: 30 }} }}"
     ));
+    campus
+}
+
+#[test]
+fn after_a_long_opening_the_time_until_the_alarm_held_runs_from_its_end() {
+    for (card, due_ms) in [(ANNA, 31_000), (BEN, 40_000)] {
+        let mut campus = campus_with_long_opening();
+        let has_alarm = |campus: &Campus| {
+            campus.sites[HQ].records.iter().any(|record| matches!(record, RecordBody::Audit(record) if &*record.action == "door.held"))
+        };
+        campus.send(HQ, "door-1", "spalla.device.closed", "{}");
+        campus.advance(60_000);
+        assert_eq!(campus.present(HQ, card), "granted");
+        campus.advance(1_000);
+        campus.send(HQ, "door-1", "spalla.device.opened", "{}");
+        campus.advance(due_ms - 1_001);
+        assert!(!has_alarm(&campus), "{card}");
+        campus.advance(1);
+        assert!(has_alarm(&campus), "{card}");
+    }
+}
+
+#[test]
+fn members_of_a_group_get_the_long_opening() {
+    let mut campus = campus_with_long_opening();
     assert_eq!([ANNA, BEN].map(|data| campus.present(HQ, data)), ["granted"; 2]);
     let requests = campus.sites[HQ].state.effects.values().map(|effect| &effect.request);
     let commands: Vec<&str> =
