@@ -206,7 +206,8 @@ impl<'a> Comparison<'a> {
         }
         for id in before.people.keys().chain(after.people.keys().filter(|id| !before.people.contains_key(*id))) {
             let mut sides = self.states.map(|state| self.numbers.holder(state, state.people.get(id), |_| false));
-            if sides.iter().all(|holder| holder.card == Times::NEVER && holder.pin_alone == Times::NEVER) {
+            if sides.iter().all(|holder| holder.card == Times::NEVER && holder.limited_cards.is_empty() && holder.pin_alone == Times::NEVER)
+            {
                 sides.iter_mut().for_each(|holder| holder.card = Times::ALWAYS);
             }
             classes.entry(sides).or_default().push(id);

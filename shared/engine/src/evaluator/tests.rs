@@ -45,7 +45,7 @@ const HOSPITAL: &str = "
 ";
 
 /// Each is a declaration, or `delete` with a kind and a name. The effects of all show within two days.
-const CHANGES: [&str; 24] = [
+const CHANGES: [&str; 26] = [
     "{ kind: person, id: nina, department: Office, cards: [ '20001' ] }",
     "{ kind: person, id: nina, cards: [ '20001' ], active: false }",
     "{ kind: person, id: nina, cards: [] }",
@@ -55,6 +55,8 @@ const CHANGES: [&str; 24] = [
     "delete person tom",
     "{ kind: badge, holder: tom, card: '20003', state: lost }",
     "{ kind: badge, holder: tom, card: '20003', valid_until: '2026-11-24T00:00:00Z' }",
+    "{ kind: badge, holder: nina, card: '20009', spare: true, sites: [ plant ], valid_until: '2026-11-24T00:00:00Z' }",
+    "{ kind: person, id: cem, department: Ward }\n{ kind: badge, holder: cem, card: '20004', spare: true, sites: [ hq ], valid_until: '2026-11-24T00:00:00Z' }",
     "{ kind: area, name: care, doors: [ hq/pharmacy ] }",
     "{ kind: device, id: hq/ward-reader, profile: reader, opens: hq/ward, requires_pin: true }",
     "{ kind: device, id: hq/pharmacy, profile: door, demands: { card_and_pin: { schedule: days } } }",

@@ -41,6 +41,7 @@ pub(super) struct Timeline {
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Door {
+    site: SiteId,
     /// By the number of the rule: when it applies, and whether it denies.
     rules: BTreeMap<usize, (Times, bool)>,
     pub policies: Vec<Arc<str>>,
@@ -59,8 +60,10 @@ pub(super) struct Holder {
     rules: Vec<usize>,
     employed: Times,
     traits: Traits,
-    /// A card or a number plate.
+    /// A card or a number plate that works in all buildings.
     pub card: Times,
+    /// The spare cards that work only in these buildings.
+    pub limited_cards: Vec<(Times, Vec<SiteId>)>,
     pin: Times,
     pub pin_alone: Times,
 }
@@ -89,14 +92,25 @@ impl Numbers {
     /// `is_blocked` gets the id of a badge. `None`, and whoever has left, has no rule.
     pub fn holder(&mut self, state: &State, person: Option<&Person>, is_blocked: impl Fn(&str) -> bool) -> Holder {
         let never = Times::NEVER;
-        let mut holder =
-            Holder { rules: Vec::new(), employed: never, traits: Traits::default(), card: never, pin: never, pin_alone: never };
+        let mut holder = Holder {
+            rules: Vec::new(),
+            employed: never,
+            traits: Traits::default(),
+            card: never,
+            limited_cards: Vec::new(),
+            pin: never,
+            pin_alone: never,
+        };
         let Some(person) = person.filter(|person| person.is_active()) else { return holder };
         let start = self.table.window.start;
         holder.rules = state.index.rules.rules_of(person).into_iter().map(|name| self.of_rule(name)).collect();
         holder.employed = last_day::end(state, person).map_or(Times::ALWAYS, |end| self.table.during(start..end));
         holder.traits = Traits::of(state, person);
-        for (id, badge) in lookup::of_person(state, &person.id) {
+        let badges = lookup::of_person(state, &person.id);
+        // A spare card replaces the own ones everywhere, also if it is blocked or suspended itself.
+        let lent_until = badges.iter().filter(|(_, badge)| badge.is_lent(start)).map(|(_, badge)| badge.ends_at()).max();
+        let replaced = lent_until.map_or(never, |end| self.table.during(start..end));
+        for (id, badge) in badges {
             if badge.state_at(start) != BadgeState::Active || is_blocked(&id) {
                 continue;
             }
@@ -104,8 +118,12 @@ impl Numbers {
             if badge.kind() == BadgeKind::Pin {
                 holder.pin = valid;
                 holder.pin_alone = if badge.alone { valid } else { never };
+            } else if !badge.sites.is_empty() {
+                holder.limited_cards.push((valid, badge.sites));
             } else {
-                holder.card = self.table.either(holder.card, valid);
+                let is_own_card = badge.kind() == BadgeKind::Card && !badge.spare;
+                let usable = if is_own_card { self.table.without(valid, replaced) } else { valid };
+                holder.card = self.table.either(holder.card, usable);
             }
         }
         holder
@@ -117,9 +135,11 @@ impl Numbers {
             return right;
         }
         let table = &mut self.table;
-        let alone = table.either(holder.card, holder.pin_alone);
+        let limited = holder.limited_cards.iter().filter(|(_, sites)| sites.contains(&door.site));
+        let card = limited.fold(holder.card, |all, (times, _)| table.either(all, *times));
+        let alone = table.either(card, holder.pin_alone);
         let alone = table.without(alone, door.pin);
-        let with_pin = table.both(holder.card, holder.pin);
+        let with_pin = table.both(card, holder.pin);
         let usable = table.either(alone, with_pin);
         table.both(right, usable)
     }
@@ -155,6 +175,7 @@ impl Timeline {
             Some(DemandTimes { schedule: Some(name) }) => self.schedule(&mut numbers.table, state, name, &site, true),
         });
         let mut door = Door {
+            site: site.clone(),
             rules: BTreeMap::new(),
             policies: enforced.iter().map(|policy| policy.name.clone()).collect(),
             id: enforced.iter().any(|policy| tells_doors_apart(policy)).then(|| id.clone()),
