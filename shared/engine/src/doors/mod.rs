@@ -13,5 +13,5 @@ pub mod modes;
 pub mod passage;
 pub mod presence;
 mod queries;
-pub(crate) mod restrictions;
+pub mod restrictions;
 pub mod rules;

@@ -6,7 +6,9 @@ use super::blocks::{self, REASON_BLOCKED};
 use super::rules;
 use crate::state::State;
 use crate::state::admission::Denial;
-use spalla_shared::id::DeviceId;
+use crate::state::block::Block;
+use crate::state::provenance;
+use spalla_shared::id::{CredentialId, DeviceId};
 use spalla_shared::resource::Person;
 use spalla_shared::time::Timestamp;
 use std::sync::Arc;
@@ -26,6 +28,33 @@ pub(crate) fn find(state: &State, people: &[&Person], door: &DeviceId, at: Times
         }
         rules::find_denial(state, person, door, at).map(|rule| Restriction::Denied { rule })
     })
+}
+
+/// As [`blocks::find`], but also a block of somebody whose address or user name the holder is, or whose address the visitor gives.
+pub fn find_block<'a>(state: &'a State, holder: Option<&str>, medium: Option<&str>) -> Option<&'a Block> {
+    blocks::find(state, holder, medium).or_else(|| {
+        let visit = medium.and_then(|medium| state.visit_of_pass(&CredentialId::new(medium)));
+        let of_visit = visit.into_iter().flat_map(|(_, visit)| state.people_with_address_of(visit));
+        let of_holder = holder.into_iter().flat_map(|holder| state.people_behind(holder));
+        of_holder.chain(of_visit).find_map(|person| blocks::find(state, Some(person.id.as_str()), None))
+    })
+}
+
+/// The name of a rule that denies the door to somebody whose id, address or user name the holder of a pass is.
+pub fn find_denial(state: &State, holder: &str, door: &DeviceId, at: Timestamp) -> Option<Arc<str>> {
+    state.people_behind(holder).into_iter().find_map(|person| rules::find_denial(state, person, door, at))
+}
+
+/// Whether the holder of a credential has left, under whichever name it was issued.
+pub(crate) fn has_holder_left(state: &State, holder: &str) -> bool {
+    provenance::has_left(state, holder) || find_leaver(state, holder).is_some()
+}
+
+/// A deactivated person with this name, unless an active one has it too: addresses are shared and passed on.
+pub(crate) fn find_leaver<'a>(state: &'a State, holder: &str) -> Option<&'a Person> {
+    let people = state.people_behind(holder);
+    let have_all_left = state.rules().binds_visitors_by_their_address() && people.iter().all(|person| !person.is_active());
+    if have_all_left { people.first().copied() } else { None }
 }
 
 impl Restriction {

@@ -5,7 +5,7 @@ use crate::core::context::ApplyContext;
 use crate::core::relay::{self, Receivers};
 use crate::doors::door_control::openings::new_event;
 use crate::doors::modes::{self, DoorMode};
-use crate::doors::{blocks, presence};
+use crate::doors::{presence, restrictions};
 use crate::people::badges::lookup::{self, Standing};
 use crate::people::last_day;
 use crate::state::State;
@@ -77,13 +77,16 @@ fn has_ended(context: &ApplyContext, door: &DeviceId, event: &Event) -> bool {
     });
     let claim = card.as_deref().and_then(|card| lookup::find(state, card, date));
     let holder = person.as_deref().and_then(|person| state.people.get(person));
+    let holder = holder.or_else(|| restrictions::find_leaver(state, person.as_deref()?));
     let holder = holder.or_else(|| state.people.get(claim.as_ref()?.holder.as_ref()?));
-    let is_out = claim.is_some_and(|claim| !matches!(claim.standing, Standing::Active | Standing::Conflict))
+    let is_elsewhere = card.as_deref().and_then(|card| state.declared_badge(card)).is_some_and(|badge| !badge.works_at(&door.site()));
+    let is_out = is_elsewhere
+        || claim.is_some_and(|claim| !matches!(claim.standing, Standing::Active | Standing::Conflict))
         || holder.is_some_and(|holder| !holder.is_active())
         || card.is_none() && pass.is_none() && holder.is_some_and(|holder| has_only_ended_cards(state, &holder.id, date));
     is_revoked
         || is_out && !holder.is_some_and(|holder| last_day::has_ended_since(state, holder, date))
-        || blocks::find(state, person.as_deref(), pass.or(card.as_deref())).is_some_and(|block| is_earlier(block.at))
+        || restrictions::find_block(state, person.as_deref(), pass.or(card.as_deref())).is_some_and(|block| is_earlier(block.at))
 }
 
 /// For a system that names the person, but not the card.
@@ -97,9 +100,10 @@ fn has_only_ended_cards(state: &State, person: &str, at: Timestamp) -> bool {
 mod tests {
     use super::*;
     use crate::fixture::event;
-    use spalla_shared::id::GroupId;
+    use crate::state::block::{Block, BlockTarget};
+    use spalla_shared::id::{Actor, GroupId};
     use spalla_shared::resource::{Badge, BadgeKind, Person};
-    use spalla_shared::semantics::DOORS;
+    use spalla_shared::semantics::{DOORS, VERSION};
 
     #[test]
     fn an_entry_without_a_number_is_an_alarm_if_every_card_of_the_person_is_lost() {
@@ -115,6 +119,25 @@ mod tests {
             state.people.insert("kai".into(), person);
             let admitted = event("spalla.device.admitted", "/devices/hq/door", now, r#"{"holder":"kai"}"#);
             assert_eq!(has_ended(&ApplyContext::new(&mut state, 1, now), &DeviceId::new("hq/door"), &admitted), is_alarm, "{cards:?}");
+        }
+    }
+
+    #[test]
+    fn an_entry_under_the_address_of_somebody_who_has_left_or_is_blocked_is_an_alarm() {
+        for (is_active, is_blocked) in [(true, false), (false, false), (true, true)] {
+            let (mut state, now) = (State::new(GroupId::mesh()), Timestamp(1_000));
+            (state.semantics, state.clock) = (VERSION, now);
+            let contact = [("email".into(), "kai@example.com".into())].into();
+            state.people.insert("e17".into(), Person { id: "e17".into(), contact, active: Some(is_active), ..Person::default() });
+            if is_blocked {
+                let target = BlockTarget::person("e17");
+                let block =
+                    Block { id: "b".into(), target, reason: "test".into(), by: Actor::system(), at: Timestamp(0), site: "hq".into() };
+                state.blocks.insert(block);
+            }
+            let admitted = event("spalla.device.admitted", "/devices/hq/door", now, r#"{"holder":"kai@example.com"}"#);
+            let is_alarm = has_ended(&ApplyContext::new(&mut state, 1, now), &DeviceId::new("hq/door"), &admitted);
+            assert_eq!(is_alarm, !is_active || is_blocked, "active: {is_active}, blocked: {is_blocked}");
         }
     }
 

@@ -6,13 +6,12 @@
 use super::passes::Pass;
 use super::system::System;
 use super::windows::{Entitlement, HORIZON_MS};
-use crate::doors::blocks;
 use crate::doors::rules::{self, policies};
+use crate::doors::{blocks, restrictions};
 use crate::people::badges::lookup::{self, Standing};
 use crate::state::State;
 use crate::state::badge::IssuedNumber;
 use crate::state::ledger::{Content, Holder, OwnRecord};
-use crate::state::provenance::has_left;
 use sha2::{Digest, Sha256};
 use spalla_shared::connector::AccessCapabilities;
 use spalla_shared::id::{DeviceId, RoleName};
@@ -100,7 +99,7 @@ impl Planner {
 
     /// `passes`: those of the holder in the site group and the mesh group.
     pub fn wanted(&mut self, state: &State, holder: &Holder, mut passes: Vec<Pass>) -> Wanted {
-        passes.retain(|pass| blocks::find(state, Some(&pass.credential.holder), Some(pass.credential.id.as_str())).is_none());
+        passes.retain(|pass| restrictions::find_block(state, Some(&pass.credential.holder), Some(pass.credential.id.as_str())).is_none());
         let wanted = self.system.capabilities.and_then(|limits| match holder {
             Holder::Person(id) => self.of_person(state, state.people.get(id)?, &passes, &limits),
             Holder::Pass(_) => self.of_pass(state, &passes, &limits),
@@ -138,6 +137,11 @@ impl Planner {
             let ends_at = entitlement.floor(badge.ends_at().min(now.plus(HORIZON_MS)), step_ms);
             let is_valid = lookup::find(state, &id, now).is_some_and(is_own) && blocks::find(state, None, Some(&id)).is_none();
             let is_valid = is_valid && badge.works_at(&system.site);
+            // The own cards have stopped, so somebody must learn that the system cannot take their replacement.
+            if is_valid && badge.spare && ends_at <= now && step_ms > 60_000 {
+                has_card = true;
+                access.obstacle = Some(Obstacle::TooShort);
+            }
             let Some(card) = badge.card.filter(|_| is_valid && access.from.max(now) < ends_at) else { continue };
             has_card = true;
             match system.number_of(&card).filter(|number| number.len() <= limits.card_length_max && cards.len() < limits.cards_max) {
@@ -153,7 +157,8 @@ impl Planner {
     }
 
     fn of_pass(&self, state: &State, passes: &[Pass], limits: &AccessCapabilities) -> Option<Wanted> {
-        let Pass { credential, number, .. } = passes.first().filter(|pass| !has_left(state, &pass.credential.holder))?;
+        let Pass { credential, number, .. } =
+            passes.first().filter(|pass| !restrictions::has_holder_left(state, &pass.credential.holder))?;
         let person = lookup::person_of(credential);
         let entitlement = Entitlement::new(state, &self.system.site, person, false, passes);
         let mut access = Some(Access::find(&self.system, &entitlement, self.now, step_ms(limits))).filter(|access| !access.is_none())?;

@@ -2,14 +2,15 @@
 
 use super::passes::Pass;
 use crate::core::local_time;
+use crate::doors::restrictions;
 use crate::doors::rules::{self, Decision, policies};
 use crate::state::State;
 use crate::state::visit::Visit;
 use crate::visits::conditions;
 use crate::visits::hours::Hours;
 use spalla_shared::id::{DeviceId, SiteId};
-use spalla_shared::resource::AccessRule;
 use spalla_shared::resource::policy::PolicyMode;
+use spalla_shared::resource::{AccessRule, Person};
 use spalla_shared::time::Timestamp;
 use spalla_shared::time_zone::{TimeZoneRules, WallTime};
 use std::collections::BTreeSet;
@@ -25,10 +26,12 @@ const LEAD_MS: u64 = 8 * DAY_MS.unsigned_abs();
 /// A window that is open already begins this much earlier, for a system whose clock is slow.
 const BACKDATING_MS: i64 = 5 * MINUTE_MS;
 
-/// All that decides about the entry of one holder, apart from blocks and badges.
+/// All that decides about the entry of one holder, apart from badges.
 pub(super) struct Entitlement<'a> {
     state: &'a State,
     person: &'a str,
+    /// The declared people whose restrictions hold for a pass. Empty for a badge.
+    bound_by: Vec<&'a Person>,
     rules: Vec<&'a AccessRule>,
     /// `false`: rules only deny, as for the pass of a flow.
     is_badge: bool,
@@ -60,9 +63,12 @@ impl<'a> Entitlement<'a> {
             let (_, visit) = state.visit_of_pass(&pass.credential.id)?;
             Some((visit, Hours::of(state, visit), visit.journey.as_ref()?.pass.as_ref()?.early_ms))
         });
-        let people = state.people.get(person).into_iter().chain(visit.iter().flat_map(|(visit, ..)| state.people_with_address_of(visit)));
+        let bound_by = if is_badge { Vec::new() } else { state.people_behind(person) };
+        let of_visit = visit.iter().flat_map(|(visit, ..)| state.people_with_address_of(visit));
+        let own = if is_badge { state.people.get(person) } else { None };
+        let people = own.into_iter().chain(bound_by.iter().copied()).chain(of_visit);
         let rules = people.flat_map(|person| rules::rules_of(state, person)).collect();
-        Self { state, person, rules, is_badge, passes, visit, zone: local_time::of_site(state, site).rules }
+        Self { state, person, bound_by, rules, is_badge, passes, visit, zone: local_time::of_site(state, site).rules }
     }
 
     /// The current or next time in which all of the doors admit, shortened to whole steps of local time.
@@ -103,6 +109,9 @@ impl<'a> Entitlement<'a> {
     }
 
     fn admits(&self, door: &DeviceId, at: Timestamp) -> bool {
+        if restrictions::find(self.state, &self.bound_by, door, at).is_some() {
+            return false;
+        }
         match rules::decide(self.state, self.person, door, at) {
             Decision::Denied { .. } => false,
             Decision::Allowed { .. } if self.is_badge => true,

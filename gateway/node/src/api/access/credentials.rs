@@ -10,7 +10,7 @@ use spalla_api::access::credentials::{CheckCredential, CheckedCredential, Creden
 use spalla_api::people::sessions::SiteElsewhere;
 use spalla_api::{ApiError, Data, ErrorCode};
 use spalla_engine::core::permission::Place;
-use spalla_engine::doors::blocks;
+use spalla_engine::doors::restrictions;
 use spalla_engine::people::badges::lookup;
 use spalla_engine::state::credential::Credential;
 use spalla_engine::state::visit::Visit;
@@ -146,7 +146,8 @@ fn check_state(app: &App, mut verified: Verified) -> Checked {
     }
     let is_between_days = visit.as_ref().is_some_and(|(_, visit)| is_between_days(app, visit, now));
     let (holder, medium) = (verified.holder.trim_start_matches("user:"), verified.credential.as_str());
-    let is_blocked = app.local_groups().iter().any(|group| blocks::find(&group.state().read(), Some(holder), Some(medium)).is_some());
+    let is_blocked =
+        app.local_groups().iter().any(|group| restrictions::find_block(&group.state().read(), Some(holder), Some(medium)).is_some());
     let state = match () {
         () if is_blocked => "blocked",
         () if now >= verified.valid_until => "expired",

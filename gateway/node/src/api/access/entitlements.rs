@@ -10,7 +10,7 @@ use spalla_api::access::rules::Titled;
 use spalla_api::{ApiError, Page};
 use spalla_engine::State;
 use spalla_engine::core::local_time;
-use spalla_engine::doors::blocks;
+use spalla_engine::doors::restrictions;
 use spalla_engine::doors::rules::policies::is_granted;
 use spalla_engine::doors::rules::{self, Decision};
 use spalla_shared::id::{DeviceId, PersonId, SiteId};
@@ -55,7 +55,10 @@ async fn people_of_door(
         let passes = passes(&app, |_, granted| *granted == door);
         let mut decisions = rules::decide_for_all(&mesh, &door, at);
         let guests = passes.keys().map(|(holder, _)| holder).filter(|holder| !mesh.has_person(holder));
-        decisions.extend(guests.map(|holder| (holder, Decision::NoRule)));
+        for holder in guests {
+            let denial = restrictions::find_denial(&mesh, holder, &door, at);
+            decisions.push((holder, denial.map_or(Decision::NoRule, |rule| Decision::Denied { rule })));
+        }
         let mut rows: Vec<Found> = Vec::new();
         for (person, decision) in decisions {
             rows.extend(find(&passes, (person, &door), decision, at, || titles::person(&mesh, person)));
@@ -72,12 +75,17 @@ async fn doors_of_person(
     principal: Principal,
     ListDoorsOfPerson { person, query }: ListDoorsOfPerson,
 ) -> Result<Page<Entitlement>, ApiError> {
-    let passes = passes(&app, |holder, _| holder == person);
     let mut rows = Vec::new();
     {
         let mesh = app.group.state().read();
         let missing = || ApiError::not_found(format!("there is no person `{person}`; list people with `spalla person list`"));
         let person = mesh.person(person.as_str()).ok_or_else(missing)?;
+        // A flow can also issue a pass to their address or user name.
+        let own = passes(&app, |holder, _| mesh.find_person(holder).is_some_and(|found| found.id == person.id));
+        let mut passes = Passes::new();
+        for ((_, door), times) in own {
+            passes.entry((person.id.clone(), door)).or_default().extend(times);
+        }
         let sites = principal.sites(&mesh, Verb::View);
         let of_rules = rules::rules_of(&mesh, person).flat_map(|rule| rules::doors_of(&mesh, rule));
         let doors: BTreeSet<&DeviceId> = of_rules.chain(passes.keys().map(|(_, door)| door)).collect();
@@ -191,7 +199,7 @@ fn page(
             continue;
         }
         for row in rows.iter_mut().filter(|row| site.as_ref().is_none_or(|site| *site == row.door.site())) {
-            if blocks::find(&state, Some(&*row.person), None).is_some() {
+            if restrictions::find_block(&state, Some(&*row.person), None).is_some() {
                 row.verdict = AccessVerdict::Blocked;
             }
         }

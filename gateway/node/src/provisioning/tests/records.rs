@@ -115,6 +115,53 @@ async fn every_way_to_end_access_ends_it_in_the_system() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_restriction_of_a_person_holds_for_a_pass_under_any_of_their_names() {
+    let sam = "{ kind: person, id: e17, contact: { email: sam@example.com, user-name: smiller } }";
+    let ban = "{ kind: access-rule, name: ban, deny: true, people: [ e17 ], doors: [ hq/lab ], valid_from: '2027-03-26T11:00' }";
+    let leaves = sam.replace("id: e17", "id: e17, active: false");
+    for holder in ["e17", "user:e17", "Sam@Example.com", "smiller"] {
+        for (restriction, expected) in [("block", ["", ""]), (ban, ["2", ""]), (leaves.as_str(), ["", ""])] {
+            let building = Building::with(sam).await;
+            building.mesh.issue(&format!("holder: '{holder}', shortCode: true"), &[("hq/lab", "09:00", "13:00")]);
+            wait(1).await;
+            let opens = || [building.site.now(), time("2027-03-26T11:00:00+01:00")].map(|at| building.opens_at(CODE, at));
+            assert_eq!(opens(), ["2", "2"], "{holder}");
+            if restriction == "block" {
+                let (target, at) = (BlockTarget::person("e17"), building.site.now());
+                let block = Block { id: "1".into(), target, reason: "test".into(), by: Actor::system(), at, site: "hq".into() };
+                building.site.apply(Command::Block(BlockCommand::Add { block }));
+                wait(1).await;
+            } else {
+                building.declare(restriction).await;
+            }
+            assert_eq!(opens(), expected, "{holder}: {restriction}");
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_spare_card_replaces_the_own_one_in_the_system_until_it_ends_by_itself() {
+    let end = time("2027-03-26T12:00:00Z");
+    for (site, lent) in [("hq", "1"), ("plant", "")] {
+        let building = Building::with(ANNA).await;
+        let spare =
+            format!("{{ kind: badge, holder: anna, card: '70', spare: true, sites: [ {site} ], valid_until: '2027-03-26T12:00:00Z' }}");
+        building.declare(&spare).await;
+        assert_eq!(["11", "70"].map(|card| building.opens(card)), ["", lent], "{site}");
+        assert_eq!(building.opens_at("70", end), "", "also if Spalla stops");
+        {
+            let state = building.site.state().read();
+            let mut in_days = Planner::new(&state, "lobby", building.site.now()).unwrap();
+            in_days.system.capabilities.as_mut().unwrap().precision_seconds = 86_400;
+            let wanted = in_days.wanted(&state, &Holder::Person("anna".into()), Vec::new());
+            assert_eq!((wanted.record.is_none(), wanted.obstacle), (true, (site == "hq").then_some(Obstacle::TooShort)));
+        }
+        building.jump_to(end).await;
+        assert_eq!(["11", "70"].map(|card| building.opens(card)), ["1", ""], "{site}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn access_without_an_end_gets_one_and_is_renewed_and_a_badge_keeps_its_own() {
     let building =
         Building::with(&format!("{ANNA}\n{{ kind: badge, holder: anna, card: '12', valid_until: '2027-03-27T00:00:00Z' }}")).await;

@@ -12,7 +12,6 @@ use crate::people::badges::lookup::Standing;
 use crate::state::State;
 use crate::state::access_snapshot::AccessSnapshot;
 use crate::state::admission::{Denial, Permit, Presentation};
-use crate::state::provenance::has_left;
 use spalla_shared::id::{CredentialId, GrantId};
 use spalla_shared::resource::Egress;
 use std::sync::Arc;
@@ -41,7 +40,7 @@ pub(super) fn of_credential(
     };
     let Some(holder) = presentation.holder.as_deref().filter(|_| !presentation.is_exit()) else { return Ok(permit) };
     // The gateway's replica of the mesh group can be older than what this group has confirmed.
-    if has_left(context.state, holder) {
+    if restrictions::has_holder_left(context.state, holder) {
         return Err(credential::REVOKED.into());
     }
     let people = context.state.people_behind(holder);
@@ -94,7 +93,7 @@ pub(super) fn of_invalid_badge(state: &State, presentation: &Presentation, reaso
 }
 
 pub(super) fn check_blocks(state: &State, presentation: &Presentation) -> Result<(), Denial> {
-    let is_blocked = |medium: &str| blocks::find(state, presentation.holder.as_deref(), Some(medium)).is_some();
+    let is_blocked = |medium: &str| restrictions::find_block(state, presentation.holder.as_deref(), Some(medium)).is_some();
     if !presentation.is_exit() && (is_blocked(presentation.medium()) || is_blocked(presentation.credential.as_str())) {
         return Err(REASON_BLOCKED.into());
     }
