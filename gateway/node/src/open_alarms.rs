@@ -9,6 +9,7 @@ use spalla_shared::cloud_messages::{AlarmHolder, AlarmReport, ReportedAlarm};
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{Actor, DeviceId, SiteId};
 use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
 
@@ -47,6 +48,11 @@ pub fn snoozed_until(item: &WorkItem, now: Timestamp) -> Option<Timestamp> {
 
 pub fn kind_of(item: &WorkItem) -> Option<&str> {
     item.data.get("alarm")?.as_str()
+}
+
+/// `data`: that of a work item, or the context of its instance.
+pub fn is_duress(data: &Value) -> bool {
+    data.get("alarm").and_then(Value::as_str) == Some("duress")
 }
 
 pub fn device_of(item: &WorkItem) -> Option<DeviceId> {

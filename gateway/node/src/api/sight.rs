@@ -4,6 +4,7 @@
 
 use super::App;
 use crate::auth::Principal;
+use crate::open_alarms::is_duress;
 use spalla_api::ApiError;
 use spalla_consensus::GroupRef;
 use spalla_engine::State;
@@ -13,10 +14,11 @@ use spalla_engine::state::instance::Instance;
 use spalla_engine::state::pending_change::PendingChange;
 use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
 use spalla_history::{InstanceRow, VisibleInstances};
-use spalla_shared::id::{Actor, InstanceId, RoleName, SiteId};
+use spalla_shared::id::{Actor, InstanceId, PersonId, RoleName, SiteId};
 use spalla_shared::recipient::role_of;
 use spalla_shared::resource::{Person, Register};
 use spalla_shared::time::Timestamp;
+use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
 use std::sync::Arc;
 
@@ -24,6 +26,8 @@ use std::sync::Arc;
 pub struct Sight {
     actor: Actor,
     person: Option<Person>,
+    /// The person, also behind a personal token.
+    owner: Option<PersonId>,
     /// An operator of the control plane, and one who is no administrator there.
     is_remote: bool,
     is_responder: bool,
@@ -55,6 +59,25 @@ pub fn own_sites(app: &App, principal: &Principal) -> Sites {
     if sites == Sites::none() { Sites::All } else { sites }
 }
 
+/// When the oldest open duress alarm of the caller was raised. For them the audit trail ends there, because many of its records show it.
+pub fn end_of_audit_trail(app: &App, principal: &Principal) -> Option<Timestamp> {
+    let person = principal.person_or_owner()?;
+    let oldest = |group: &GroupRef| {
+        let state = group.state().read();
+        state.open_work_items().filter(|item| is_duress_of(item, person)).map(raised_at).min()
+    };
+    app.local_groups().iter().filter_map(oldest).min()
+}
+
+fn is_duress_of(item: &WorkItem, person: &PersonId) -> bool {
+    is_duress(&item.data) && item.data.get("holder").and_then(Value::as_str) == Some(person.as_str())
+}
+
+fn raised_at(item: &WorkItem) -> Timestamp {
+    let reported = item.data.get("at").and_then(Value::as_str).and_then(Timestamp::parse_rfc3339);
+    reported.map_or(item.created_at, |at| at.min(item.created_at))
+}
+
 impl Sight {
     pub fn of(app: &App, principal: &Principal) -> Self {
         let log_time = app.group.now();
@@ -64,11 +87,28 @@ impl Sight {
             [Verb::View, Verb::Start, Verb::Flows, Verb::Audit, Verb::Approve].map(|verb| principal.sites(&mesh, verb));
         let person = principal.person().and_then(|id| mesh.person(id)).cloned();
         let (is_remote, is_responder) = (principal.is_remote(), principal.is_responder());
-        Self { actor: principal.actor.clone(), person, is_remote, is_responder, view, start, flows, audit, approve, now }
+        let owner = principal.person_or_owner().cloned();
+        Self { actor: principal.actor.clone(), person, owner, is_remote, is_responder, view, start, flows, audit, approve, now }
     }
 
     pub fn views(&self, site: Option<&SiteId>) -> bool {
         self.view.contains(site)
+    }
+
+    /// Whether it is a duress alarm that the caller must not notice. Its holder never does, and neither does somebody who can only look
+    /// on: the screen of a desk can be in sight of the door. `state`: that of the group that has it.
+    pub fn conceals(&self, state: &State, item: &WorkItem) -> bool {
+        if !is_duress(&item.data) {
+            return false;
+        }
+        let site = state.building_of_work_item(item);
+        let is_onlooker = self.person.is_some() && !self.may_answer(state, item, site.as_ref()) && !self.audit.contains(site.as_ref());
+        is_onlooker || self.owner.as_ref().is_some_and(|person| is_duress_of(item, person))
+    }
+
+    /// As [`Self::conceals`], for the instance that waits for the acknowledgement.
+    pub fn conceals_instance(&self, state: &State, instance: &Instance) -> bool {
+        is_duress(&instance.context) && state.open_work_items_of(&instance.id).any(|item| self.conceals(state, item))
     }
 
     /// Whether lists show an instance. [`Self::of_history`] selects the same ones.
@@ -78,7 +118,8 @@ impl Sight {
 
     /// `state`: that of the group in which it runs.
     pub fn lists_running(&self, state: &State, instance: &Instance) -> bool {
-        self.view == Sites::All || self.lists(state.building_of_instance(&instance.id).as_ref(), &instance.started_by)
+        let is_listed = self.view == Sites::All || self.lists(state.building_of_instance(&instance.id).as_ref(), &instance.started_by);
+        is_listed && !self.conceals_instance(state, instance)
     }
 
     /// `None`: all instances.
@@ -128,6 +169,9 @@ impl Sight {
         let stored = app.history.instance(id.clone()).await.map_err(|error| ApiError::internal(error.to_string()))?;
         let missing =
             || ApiError::not_found(format!("instance `{id}` does not exist; list instances with `spalla instance list --status all`"));
+        if running.as_ref().is_some_and(|(_, (group, instance))| self.conceals_instance(&group.state().read(), instance)) {
+            return Err(missing());
+        }
         let (site, started_by, flow) = match (&running, &stored) {
             (Some((site, (_, instance))), _) => (site.clone(), instance.started_by.clone(), instance.flow.full_name()),
             (None, Some(stored)) => (stored.building(), stored.started_by.clone(), format!("{}/{}", stored.namespace, stored.name)),
@@ -186,6 +230,7 @@ impl Sight {
     pub fn views_work_item(&self, state: &State, item: &WorkItem, site: Option<&SiteId>) -> bool {
         let instance = item.owner.instance().and_then(|id| state.instance(id));
         self.views(site)
+            && !self.conceals(state, item)
             && !instance.is_some_and(|instance| self.is_shut_out(state, &instance.flow.full_name(), site, &instance.started_by))
     }
 
@@ -200,5 +245,75 @@ impl Sight {
     pub fn sees_change(&self, mesh: &State, change: &PendingChange) -> bool {
         let mut asked = change.work_items.iter().filter_map(|id| mesh.open_work_item(id));
         self.views(None) || change.by == self.actor || asked.any(|item| self.is_recipient(mesh, &item.to, None))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use spalla_engine::declare::validation;
+    use spalla_engine::{Command, Entry};
+    use spalla_shared::event::Event;
+
+    /// An alarm that names Nora, who is a guard too.
+    fn with_alarm(kind: &str) -> State {
+        let mut state = State::new(spalla_shared::id::GroupId::of_site(&"hq".into()));
+        state.semantics = spalla_shared::semantics::VERSION;
+        let people = ["nora", "gus"].map(|id| format!("{{ kind: person, id: {id}, roles: [ guard ] }}\n---\n")).concat();
+        let mut resources = spalla_shared::resource::read(&format!("{people}{{ kind: person, id: dana }}")).unwrap();
+        resources.push(spalla_library::find("spalla/alarm").unwrap().resource().unwrap());
+        spalla_library::add_missing(&state, &mut resources).unwrap();
+        let deploy = validation::deploy(&state, resources, Actor::system()).unwrap();
+        let event = Event {
+            id: "1".into(),
+            source: "/sites/hq/devices/door".into(),
+            kind: format!("spalla.device.{kind}").into(),
+            subject: None,
+            time: Timestamp(0),
+            data: Value::object([("holder", Value::from("nora"))]),
+            extensions: [(Event::ALARM.into(), Value::Bool(true))].into(),
+        };
+        for command in [deploy, Command::Event { event, historical: false }] {
+            let entry = Entry { index: state.applied + 1, at: Timestamp(0), command };
+            spalla_engine::apply(&mut state, &entry).reply.unwrap();
+        }
+        state
+    }
+
+    /// Somebody who may view and approve everywhere. An undeclared name stands for a program.
+    fn sight(state: &State, name: &str, audit: Sites) -> Sight {
+        let person = state.person(name).cloned();
+        Sight {
+            actor: Actor::user(name),
+            owner: person.as_ref().map(|person| person.id.clone()),
+            person,
+            is_remote: false,
+            is_responder: false,
+            view: Sites::All,
+            start: Sites::none(),
+            flows: Sites::none(),
+            audit,
+            approve: Sites::All,
+            now: Timestamp(0),
+        }
+    }
+
+    #[test]
+    fn a_duress_alarm_does_not_exist_for_its_holder_and_for_onlookers() {
+        for kind in ["duress", "panic"] {
+            let state = with_alarm(kind);
+            let (item, instance) = (state.open_work_items().next().unwrap(), state.open_instances().next().unwrap());
+            for (name, audit, sees_duress) in [
+                ("nora", Sites::All, false),
+                ("gus", Sites::none(), true),
+                ("dana", Sites::none(), false),
+                ("dana", Sites::All, true),
+                ("monitoring", Sites::none(), true),
+            ] {
+                let sight = sight(&state, name, audit);
+                let seen = [!sight.conceals(&state, item), sight.sees_work_item(&state, item), sight.lists_running(&state, instance)];
+                assert_eq!(seen, [sees_duress || kind != "duress"; 3], "{name}: {kind}");
+            }
+        }
     }
 }

@@ -6,7 +6,7 @@ use super::work_notice::{self, WorkNotice};
 use futures::StreamExt;
 use spalla_consensus::{GroupRef, Mesh};
 use spalla_engine::State;
-use spalla_engine::core::{duty, permission};
+use spalla_engine::core::{duty, permission, work_items};
 use spalla_engine::state::effect::Owner;
 use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
 use spalla_shared::health::Problem;
@@ -102,7 +102,7 @@ impl WorkAnnouncer {
             notice.problem = Some(problem);
             notice.is_over = matches!(news, News::IsOver(_));
             notice.link = format!("{}/buildings", self.writer.public_url);
-            let people = asked(&mesh, &item, problem.site.as_ref()).map(|person| Recipient::of(&mesh, &person.id, None));
+            let people = asked(&mesh, &item, problem.site.as_ref(), None).map(|person| Recipient::of(&mesh, &person.id, None));
             for (number, recipient) in people.filter(|recipient| recipient.address.is_ok()).take(RECIPIENTS_MAX).enumerate() {
                 let id = format!("work.{}.{number}", item.id);
                 let letter = notice.letter(recipient.language(&notice.language));
@@ -124,10 +124,8 @@ impl WorkAnnouncer {
         let (recipients, mut notice) = {
             let mesh = self.mesh_group.state().read();
             // If an alarm escalates, it first disturbs only those on duty.
-            let team = role_of(&item.to).map(|role| format!("{DUTY}{role}"));
-            let team = if is_alarm && item.due().is_some() { team } else { None };
-            let is_their_turn = |person: &&Person| team.as_ref().is_none_or(|team| duty::reaches(&mesh, person, team, site.as_ref(), now));
-            let people = asked(&mesh, &item, site.as_ref()).filter(is_their_turn).map(|person| Recipient::of(&mesh, &person.id, None));
+            let duty_at = (is_alarm && item.due().is_some()).then_some(now);
+            let people = asked(&mesh, &item, site.as_ref(), duty_at).map(|person| Recipient::of(&mesh, &person.id, None));
             let mut recipients: Vec<Recipient> = people.filter(|recipient| ways.can_reach(recipient)).take(RECIPIENTS_MAX + 1).collect();
             if recipients.is_empty() || (recipients.len() > RECIPIENTS_MAX && !is_alarm) {
                 return;
@@ -153,8 +151,15 @@ impl WorkAnnouncer {
     }
 }
 
-/// Those who can answer the work item.
-fn asked<'a>(mesh: &'a State, item: &'a WorkItem, site: Option<&'a SiteId>) -> impl Iterator<Item = &'a Person> {
+/// Those who can answer the work item. With `duty_at`, only those on duty at that time of day, unless it excludes them all.
+fn asked<'a>(
+    mesh: &'a State,
+    item: &'a WorkItem,
+    site: Option<&'a SiteId>,
+    duty_at: Option<Timestamp>,
+) -> impl Iterator<Item = &'a Person> {
+    let team =
+        role_of(&item.to).zip(duty_at).map(|(role, at)| (work_items::widened(mesh, item, &format!("{DUTY}{role}").into(), site, at), at));
     let place = permission::place_of_answer(mesh, &item.to, site);
     let proposer = mesh.change_of(&item.id).map(|(_, change)| &change.by);
     mesh.all_people().filter(move |person| {
@@ -162,6 +167,7 @@ fn asked<'a>(mesh: &'a State, item: &'a WorkItem, site: Option<&'a SiteId>) -> i
             && !item.excludes(&person.id)
             && permission::decide(mesh, &person.roles, Verb::Approve, &place).is_ok()
             && proposer != Some(&Actor::user(&person.id))
+            && team.as_ref().is_none_or(|(team, at)| duty::reaches(mesh, person, team, site, *at))
     })
 }
 
@@ -193,4 +199,36 @@ fn is_mailed_by_flow(state: &State, item: &WorkItem) -> bool {
     let flow = state.flow_of_work_item(item).and_then(|key| state.flow(key));
     let sends_questions = |text: String| text.contains("spalla-link[") || text.contains("\"visit.notify");
     item.data.get("mail").and_then(Value::as_bool) == Some(false) || flow.is_some_and(|flow| sends_questions(flow.document.to_json()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::effects::work_messages::addressees;
+    use spalla_engine::declare::validation;
+
+    #[test]
+    fn no_message_goes_to_whom_a_work_item_excludes_and_their_colleagues_get_it_instead() {
+        let mut world = spalla_engine::flow_test::World::new(Timestamp(0));
+        let shift = "{ days: [ mon, tue, wed, thu, fri, sat, sun ], from: '06:00', until: '18:00', people: [ nora ] }";
+        let people = ["nora", "gus"].map(|id| format!("{{ kind: person, id: {id}, roles: [ guard ] }}\n---\n")).concat();
+        let mut resources = spalla_shared::resource::read(&format!("{people}{{ kind: rota, name: guard, shifts: [ {shift} ] }}")).unwrap();
+        spalla_library::add_missing(&world.state, &mut resources).unwrap();
+        world.apply(validation::deploy(&world.state, resources, Actor::system()).unwrap()).reply.unwrap();
+        let (state, noon) = (&world.state, Timestamp(12 * 3_600_000));
+        for (not_by, expected) in [("gus", "nora"), ("nora", "gus")] {
+            let kind = WorkItemKind::task("Alarm".into());
+            let mut item = WorkItem::new(WorkItemId::new("1"), Owner::Detached, "role:guard".into(), kind, Value::Null, noon);
+            item.not_by = vec![not_by.into()];
+            for duty_at in [None, Some(noon)] {
+                assert_eq!(Vec::from_iter(asked(state, &item, None, duty_at).map(|person| person.id.as_str())), [expected]);
+            }
+            // Reminders, escalations and calls.
+            for to in ["role:guard", "duty:guard"] {
+                let to = work_items::widened(state, &item, &to.into(), None, noon);
+                assert_eq!(Vec::from_iter(addressees(state, &item, &to, None, noon).iter().map(|id| id.as_str())), [expected], "{to}");
+            }
+            assert!(addressees(state, &item, &format!("user:{not_by}"), None, noon).is_empty());
+        }
+    }
 }

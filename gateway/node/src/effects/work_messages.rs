@@ -10,17 +10,27 @@ use crate::auth::work_item_link::WorkItemLink;
 use spalla_engine::core::work_items;
 use spalla_engine::core::work_messages::Message;
 use spalla_engine::state::effect::Owner;
-use spalla_engine::{Effect, Outcome};
-use spalla_shared::id::WorkItemId;
+use spalla_engine::state::work_item::WorkItem;
+use spalla_engine::{Effect, Outcome, State};
+use spalla_shared::id::{PersonId, SiteId, WorkItemId};
 use spalla_shared::problem::Problem;
 use spalla_shared::recipient::{DUTY, LINK};
+use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use spalla_systems::outcome::{done, failed};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use tokio::time::Instant;
 
 /// People whom one call rings. One of them does the work, and each call costs money.
 const CALLS_MAX: usize = 10;
+
+/// Whom `to` means, without those whom the work item excludes. `now`: the time of day.
+pub(super) fn addressees(state: &State, item: &WorkItem, to: &str, site: Option<&SiteId>, now: Timestamp) -> BTreeSet<PersonId> {
+    let mut people = Audience::find(state, to.strip_prefix(LINK).unwrap_or(to), item.owner.instance(), site, now);
+    people.retain(|person| !item.excludes(person));
+    people
+}
 
 /// `None`: another gateway continues the effect.
 pub async fn send(
@@ -40,12 +50,10 @@ pub async fn send(
         let is_alarm = work_notice::is_alarm(&state, &item);
         let is_added = *to != item.to;
         let to = work_items::widened(&state, &item, to, site.as_ref(), now);
-        let find = |to: &str| Audience::find(&state, to.strip_prefix(LINK).unwrap_or(to), item.owner.instance(), site.as_ref(), now);
-        let mut people = find(&to);
-        people.retain(|person| !item.excludes(person));
+        let mut people = addressees(&state, &item, &to, site.as_ref(), now);
         // The first recipients of an alarm have a message of their own at the same time.
         if is_alarm && is_added && message != Message::Call && item.added.first() == Some(&to) {
-            let first = find(&item.to);
+            let first = addressees(&state, &item, &item.to, site.as_ref(), now);
             people.retain(|person| !first.contains(person));
             if people.is_empty() {
                 return Some(not_sent("not-needed"));

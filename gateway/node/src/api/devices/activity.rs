@@ -1,7 +1,9 @@
 //! What a device has measured and done recently: curves from the memory of its gateway, and events from the audit trails here.
 
 use super::declared::require_device;
+use crate::api::sight::end_of_audit_trail;
 use crate::api::{App, Routes};
+use crate::auth::Principal;
 use spalla_api::devices::activity::{DeviceCurves, DeviceEvent, ListDeviceEvents, ShowDeviceCurves};
 use spalla_api::{ApiError, Read};
 use spalla_history::{AuditFilter, AuditRow};
@@ -36,12 +38,18 @@ async fn curves(app: App, ShowDeviceCurves { site, name }: ShowDeviceCurves) -> 
     Ok(app.read(DeviceCurves { curves, reported_by }))
 }
 
-async fn events(app: App, ListDeviceEvents { site, name }: ListDeviceEvents) -> Result<Read<Vec<DeviceEvent>>, ApiError> {
+async fn events(
+    app: App,
+    principal: Principal,
+    ListDeviceEvents { site, name }: ListDeviceEvents,
+) -> Result<Read<Vec<DeviceEvent>>, ApiError> {
     let id = require_device(&app, &site, &name)?.id;
+    let until = end_of_audit_trail(&app, &principal);
     let mut records = Vec::new();
     for group in [GroupId::of_site(&id.site()), GroupId::mesh()] {
         for subject in [id.to_string(), format!("/sites/{site}/devices/{name}")] {
-            let filter = AuditFilter { group: Some(group.clone()), subject: Some(subject), limit: RECORDS_MAX, ..AuditFilter::default() };
+            let filter =
+                AuditFilter { group: Some(group.clone()), subject: Some(subject), until, limit: RECORDS_MAX, ..AuditFilter::default() };
             records.extend(app.history.audit(filter).await.map_err(|error| ApiError::internal(error.to_string()))?.rows);
         }
     }

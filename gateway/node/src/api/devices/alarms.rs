@@ -39,8 +39,8 @@ pub fn routes() -> Routes {
 async fn list(app: App, principal: Principal, ListOpenAlarms { site, query }: ListOpenAlarms) -> Result<Page<OpenAlarm>, ApiError> {
     let wanted = query.device.map(DeviceId::from);
     let contact = wanted.as_ref().and_then(|id| app.group.state().read().device_state(id)?.device.contact.clone());
-    let mut found = Vec::new();
-    for_each(&app, |_, own, item| {
+    let (sight, mut found) = (Sight::of(&app, &principal), Vec::new());
+    for_each_seen(&app, &sight, |_, own, item| {
         let device = device_of(item);
         if own.as_str() == site && (wanted.is_none() || device.is_some() && (device == wanted || device == contact)) {
             found.push((position(item), item.clone()));
@@ -48,21 +48,21 @@ async fn list(app: App, principal: Principal, ListOpenAlarms { site, query }: Li
     });
     let total = found.len();
     let (items, next) = pagination::cut(found, query.after.as_deref(), pagination::limit(query.limit))?;
-    let (sight, site) = (Sight::of(&app, &principal), SiteId::new(site));
+    let site = SiteId::new(site);
     let rows = items.iter().map(|item| row(&app, &sight, &site, item)).collect();
     let without_sites = app.sites_elsewhere(|other| *other == site).into_iter().map(|other| other.name).collect();
     Ok(Page { without_sites, ..pagination::page(&app, rows, total, next) })
 }
 
 async fn show(app: App, principal: Principal, ShowAlarm { site, id }: ShowAlarm) -> Result<Data<AlarmDetails>, ApiError> {
-    let site = SiteId::new(site);
-    let (_, item) = find(&app, &site, &id)?;
-    let alarm = row(&app, &Sight::of(&app, &principal), &site, &item);
+    let (site, sight) = (SiteId::new(site), Sight::of(&app, &principal));
+    let (_, item) = find(&app, &sight, &site, &id)?;
+    let alarm = row(&app, &sight, &site, &item);
     let mut colleagues = Vec::new();
     if alarm.may_answer == Some(true) {
         let mesh = app.group.state().read();
         let recipients = mesh.recipients_of(&item.to, Some(&site));
-        let others = recipients.filter(|person| Actor::user(&person.id) != principal.actor);
+        let others = recipients.filter(|person| Actor::user(&person.id) != principal.actor && !item.excludes(&person.id));
         colleagues.extend(others.map(|person| titles::person(&mesh, &person.id)));
     }
     colleagues.sort_by_cached_key(|person| person.title.to_lowercase());
@@ -72,7 +72,7 @@ async fn show(app: App, principal: Principal, ShowAlarm { site, id }: ShowAlarm)
 
 async fn handle(app: App, principal: Principal, HandleAlarm { site, id, body }: HandleAlarm) -> Result<Data<AlarmHandled>, ApiError> {
     let (site, sight) = (SiteId::new(site), Sight::of(&app, &principal));
-    let (group, item) = find(&app, &site, &id)?;
+    let (group, item) = find(&app, &sight, &site, &id)?;
     if !sight.may_answer(&app.group.state().read(), &item, Some(&site)) {
         return Err(ApiError::new(ErrorCode::Forbidden, "only people who may acknowledge this alarm can take, forward or snooze it"));
     }
@@ -89,7 +89,7 @@ async fn handle(app: App, principal: Principal, HandleAlarm { site, id, body }: 
 }
 
 async fn picture(app: App, principal: Principal, ShowAlarmPicture { site, id }: ShowAlarmPicture) -> Result<Raw, ApiError> {
-    let (_, item) = find(&app, &SiteId::new(site), &id)?;
+    let (_, item) = find(&app, &Sight::of(&app, &principal), &SiteId::new(site), &id)?;
     // The camera can belong to another building.
     let camera = camera_of(&app.group.state().read(), &item);
     if let Some(camera) = camera {
@@ -140,12 +140,12 @@ fn is_recent(item: &WorkItem) -> bool {
 pub(in crate::api) fn most_urgent(app: &App, sight: &Sight) -> Option<OpenAlarm> {
     let now = app.group.time_of_day().now;
     let mut urgent = None;
-    for_each(app, |state, site, item| {
+    for_each_seen(app, sight, |state, site, item| {
         let is_waiting = item.claimed_by.is_none() && open_alarms::snoozed_until(item, now).is_none();
         let danger = severity(kind_of(item));
         let may_answer = sight.may_answer(state, item, Some(site));
-        // The screen of the holder, or of a desk, can be in sight of the door.
-        let is_silent = !may_answer && kind_of(item) == Some("duress");
+        // It interrupts only those who can act on it.
+        let is_silent = !may_answer && open_alarms::is_duress(&item.data);
         let rank = (is_waiting, may_answer, danger, item.handling.repeated_at.unwrap_or(item.created_at));
         if !is_silent && sight.views(Some(site)) && urgent.as_ref().is_none_or(|(highest, _, _)| rank > *highest) {
             urgent = Some((rank, site.clone(), item.clone()));
@@ -155,11 +155,22 @@ pub(in crate::api) fn most_urgent(app: &App, sight: &Sight) -> Option<OpenAlarm>
 }
 
 /// The number of open alarms of each device that has any.
-pub(super) fn counts(app: &App) -> BTreeMap<DeviceId, usize> {
+pub(super) fn counts(app: &App, sight: &Sight) -> BTreeMap<DeviceId, usize> {
     let mut counts = BTreeMap::new();
-    for_each(app, |_, site, item| {
+    for_each_seen(app, sight, |_, site, item| {
         if let Some(device) = device_of(item).filter(|device| device.site() == *site) {
             *counts.entry(device).or_default() += 1;
+        }
+    });
+    counts
+}
+
+/// The number of alarms of each site that [`Sight::conceals`], as far as this gateway has their groups.
+pub(in crate::api) fn concealed_counts(app: &App, sight: &Sight) -> BTreeMap<SiteId, usize> {
+    let mut counts = BTreeMap::new();
+    for_each(app, |state, site, item| {
+        if sight.conceals(state, item) {
+            *counts.entry(site.clone()).or_default() += 1;
         }
     });
     counts
@@ -176,9 +187,18 @@ fn for_each(app: &App, mut visit: impl FnMut(&State, &SiteId, &WorkItem)) {
     }
 }
 
-fn find(app: &App, site: &SiteId, id: &WorkItemId) -> Result<(GroupRef, WorkItem), ApiError> {
+/// As [`for_each`], without the duress alarms that the caller must not notice.
+fn for_each_seen(app: &App, sight: &Sight, mut visit: impl FnMut(&State, &SiteId, &WorkItem)) {
+    for_each(app, |state, site, item| {
+        if !sight.conceals(state, item) {
+            visit(state, site, item);
+        }
+    });
+}
+
+fn find(app: &App, sight: &Sight, site: &SiteId, id: &WorkItemId) -> Result<(GroupRef, WorkItem), ApiError> {
     let mut found = None;
-    for_each(app, |state, own, item| {
+    for_each_seen(app, sight, |state, own, item| {
         if item.id == *id && own == site {
             found = Some((state.group_id().clone(), item.clone()));
         }

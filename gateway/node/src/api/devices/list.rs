@@ -3,6 +3,7 @@
 use super::alarms;
 use super::states::{States, states_of};
 use crate::api::devices::reachability::Reachability;
+use crate::api::sight::Sight;
 use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
 use spalla_api::devices::list::{DeviceRow, ListDevices};
@@ -70,7 +71,7 @@ async fn list(app: App, principal: Principal, ListDevices { query }: ListDevices
     if query.states {
         let (states, unreachable) = states(&app, gateways.into_iter().collect()).await;
         let local: BTreeSet<SiteId> = app.local_groups().iter().filter_map(|group| group.id().site()).collect();
-        let alarms = alarms::counts(&app);
+        let alarms = alarms::counts(&app, &Sight::of(&app, &principal));
         for row in &mut rows {
             let count = row.contact.iter().chain([&row.id]).filter_map(|id| alarms.get(id)).sum::<usize>();
             row.open_alarms = local.contains(&row.site).then_some(count);

@@ -2,6 +2,8 @@
 
 use super::status::group_summaries;
 use crate::api::auth::{bearer_token, unauthorized};
+use crate::api::devices::alarms::concealed_counts;
+use crate::api::sight::Sight;
 use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::config::{Gateway, Timing};
@@ -66,6 +68,12 @@ async fn status(app: App, principal: Principal, _: ShowMeshStatus) -> Result<Rea
     let sites = principal.sites(&app.group.state().read(), Verb::View);
     let elsewhere = status.members.iter_mut().filter(|member| !sites.contains(Some(&member.site)));
     elsewhere.filter_map(|member| member.node_status.as_mut()).for_each(|report| report.site_overview = None);
+    let concealed = concealed_counts(&app, &Sight::of(&app, &principal));
+    for member in &mut status.members {
+        if let Some(overview) = member.node_status.as_mut().and_then(|report| report.site_overview.as_mut()) {
+            overview.open_alarms = overview.open_alarms.saturating_sub(concealed.get(&member.site).copied().unwrap_or(0));
+        }
+    }
     status.survival.retain(|building| sites.contains(Some(&building.site)));
     Ok(app.read(status))
 }

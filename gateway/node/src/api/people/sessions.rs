@@ -84,7 +84,7 @@ async fn whoami(app: App, principal: Principal, _: WhoAmI) -> Result<Data<Caller
     let mut lockdowns = lockdowns_of(&app, &door_modes);
     door_modes.retain(|modes| own_sites.contains(Some(&modes.site)));
     lockdowns.retain(|lockdown| lockdown.site.is_none() || own_sites.contains(lockdown.site.as_ref()));
-    let mut open_alarms = open_alarms(&app);
+    let mut open_alarms = open_alarms(&app, &sight);
     open_alarms.retain(|alarms| sight.views(Some(&alarms.site)));
     let urgent_alarm = if open_alarms.is_empty() { None } else { crate::api::devices::alarms::most_urgent(&app, &sight) };
     let local: BTreeSet<SiteId> = app.loaded_sites();
@@ -172,11 +172,13 @@ fn open_work_items(app: &App, sight: &Sight) -> usize {
 }
 
 /// Sites with open alarms, which are running instances of flows with the tag `form: alarm`, and calls for help.
-fn open_alarms(app: &App) -> Vec<OpenAlarmCount> {
+fn open_alarms(app: &App, sight: &Sight) -> Vec<OpenAlarmCount> {
     let (flows, mut counts) = (versions::with_form(app, "alarm"), BTreeMap::<SiteId, usize>::new());
     for group in app.local_groups() {
         let state = group.state().read();
-        for instance in state.open_instances().filter(|instance| flows.contains(&instance.flow)) {
+        for instance in
+            state.open_instances().filter(|instance| flows.contains(&instance.flow) && !sight.conceals_instance(&state, instance))
+        {
             *counts.entry(state.building_of_instance(&instance.id).unwrap_or_else(|| app.config.site.clone())).or_default() += 1;
         }
         let calls = state.open_work_items().filter(|item| item.caller_for_help().is_some());

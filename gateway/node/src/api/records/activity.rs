@@ -1,5 +1,6 @@
 //! Counts visitors, passages, refusals and alarms in the audit trails. The mesh repeats records of the buildings, so each counts once.
 
+use crate::api::sight::end_of_audit_trail;
 use crate::api::{App, Routes};
 use crate::auth::Principal;
 use jiff::ToSpan;
@@ -89,13 +90,15 @@ async fn show(app: App, principal: Principal, ShowActivityReport { query }: Show
     let today = jiff::Timestamp::from_millisecond(app.group.time_of_day().now.millis()).unwrap_or_default().to_zoned(zone.clone()).date();
     let (from, until) = period(query.from.as_deref(), query.until.as_deref(), today)?;
     let start = |day: Date| Timestamp(day.to_zoned(zone.clone()).map_or(0, |start| start.timestamp().as_millisecond()));
-    let records = (start(from), start(until.saturating_add(1.day())).plus(LATE_MS));
+    let (end, early_end) = (start(until.saturating_add(1.day())).plus(LATE_MS), end_of_audit_trail(&app, &principal));
+    let records = (start(from), early_end.map_or(end, |early| early.clamp(start(from), end)));
     let deleted_until = find_newest_deleted(&app, &sites).await?.filter(|at| *at >= start(from));
     let _permit = RUNNING.acquire().await.ok();
     let without_trail: BTreeSet<SiteId> =
         app.sites_elsewhere(|site| sites.contains(site.as_str())).into_iter().map(|site| site.name).collect();
     let selection: Selection = (from, until, time_zone.clone(), sites.clone(), without_trail.clone());
-    let (earlier, empty) = (app.report_cache.take(&selection), Tally { without_trail, ..Tally::new(from, until, zone.clone(), sites) });
+    let earlier = if early_end.is_none() { app.report_cache.take(&selection) } else { None };
+    let empty = Tally { without_trail, ..Tally::new(from, until, zone.clone(), sites) };
     let counted = app.history.fold_period(records, READ.as_slice(), earlier, empty, Tally::add).await;
     let (mark, tally) = counted.map_err(|error| ApiError::internal(error.to_string()))?;
     let mesh = app.group.state().read();
@@ -121,7 +124,9 @@ async fn show(app: App, principal: Principal, ShowActivityReport { query }: Show
         reasons: ranked(&tally.reasons),
         alarms: ranked(&tally.alarms),
     };
-    app.report_cache.keep(selection, mark, tally);
+    if early_end.is_none() {
+        app.report_cache.keep(selection, mark, tally);
+    }
     Ok(Data { data })
 }
 

@@ -2,6 +2,7 @@
 
 use super::{audit_file, cases, names};
 use crate::api::group_selection::group_id;
+use crate::api::sight::end_of_audit_trail;
 use crate::api::{App, Routes, pagination, propose};
 use crate::auth::{Principal, is_checkpoint_signed};
 use axum::body::Body;
@@ -99,7 +100,7 @@ fn filter_of(app: &App, principal: &Principal, query: &AuditQuery) -> Result<Aud
         site: query.site.clone(),
         search: query.search.clone(),
         from: time("from", &query.from)?,
-        until: time("until", &query.until)?,
+        until: time("until", &query.until)?.into_iter().chain(end_of_audit_trail(app, principal)).min(),
         ..AuditFilter::default()
     })
 }
