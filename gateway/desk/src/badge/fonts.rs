@@ -23,6 +23,11 @@ pub fn for_text(text: &str, is_bold: bool) -> Option<Vec<FontFile>> {
     search(text, is_bold, &FOLDERS.map(Path::new))
 }
 
+/// Whether the program's own font has all letters. Reads no file.
+pub fn is_built_in(text: &str, is_bold: bool) -> bool {
+    search(text, is_bold, &[]).is_some()
+}
+
 fn search(text: &str, is_bold: bool, folders: &[&Path]) -> Option<Vec<FontFile>> {
     let own = if is_bold { dejavu::sans_condensed::bold() } else { dejavu::sans_condensed::regular() };
     let mut missing: BTreeSet<char> = text.chars().filter(|letter| !is_invisible(*letter)).collect();

@@ -72,9 +72,15 @@ impl Label {
 
 impl Badge {
     /// Whether a font has the letters of the name, or the name has a Latin form in brackets. Blocks while it reads the system's fonts.
-    /// Any other text that cannot be written is left out.
     pub fn has_printable_name(&self) -> bool {
         text::printable(&self.name, true).is_some()
+    }
+
+    /// Whether it has a line to fill in by hand, because no font has the letters of the company, the host or the doors. Blocks too.
+    pub fn has_blanks(&self) -> bool {
+        [(&self.company, false), (&self.host, false), (&self.doors, true)]
+            .iter()
+            .any(|(line, is_bold)| text::printable(line, *is_bold).is_none())
     }
 
     /// The text runs along the longer side. `None`: the QR code does not fit.

@@ -26,6 +26,14 @@ fn names_keep_their_letters_if_the_font_can_write_them() {
 }
 
 #[test]
+fn a_company_or_host_without_a_font_leaves_a_line_to_fill_in() {
+    let with = |company: &str, host: &str| Badge { company: company.into(), host: host.into(), ..badge("Vera") };
+    assert!(with("\u{40000} Ltd", "Host: \u{40000} \u{40001}").draw(LABEL) == with("____________ Ltd", "Host: ____________").draw(LABEL));
+    assert!(with("\u{40000}", "").has_blanks() && with("", "Host: \u{40000}").has_blanks());
+    assert!(!with("Acme", "Host: Kai").has_blanks());
+}
+
+#[test]
 fn a_code_that_no_reader_could_read_is_not_printed() {
     let small = Label { width_mm: 30.0, length_mm: 30.0, ..LABEL };
     assert!(badge("").draw(small).is_none());

@@ -1,4 +1,4 @@
-//! Writes text as large as its area allows. A text is written in its own letters or not at all.
+//! Writes text as large as its area allows. A text is written in its own letters, or left for a pen.
 
 use super::bitmap::{Area, Bitmap};
 use super::fonts::{self, FontFile};
@@ -9,6 +9,8 @@ use spalla_shared::names;
 
 /// Characters that are laid out. No label has room for more.
 const TEXT_LEN_MAX: usize = 200;
+/// Stands for words that no font has.
+const BLANK: &str = "____________";
 
 #[derive(Clone, Copy)]
 pub struct Style {
@@ -24,7 +26,9 @@ impl Style {
 
 /// A text that does not fit at the smallest size ends with an ellipsis.
 pub fn write(page: &mut Bitmap, area: Area, text: &str, style: Style) {
-    let Some((text, files)) = printable(text, style.is_bold) else { return };
+    let Some((text, files)) = printable(text, style.is_bold).or_else(|| printable(&with_blanks(text, style.is_bold), style.is_bold)) else {
+        return;
+    };
     let Some(fonts) = files.iter().map(Typeface::new).collect::<Option<Vec<_>>>() else { return };
     let is_right_to_left = unicode_bidi::get_base_direction(text.as_str()) == unicode_bidi::Direction::Rtl;
     // The first font decides the height of a line.
@@ -60,6 +64,12 @@ pub fn printable(text: &str, is_bold: bool) -> Option<(String, Vec<FontFile>)> {
         let line = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ");
         fonts::for_text(&line, is_bold).map(|files| (line, files))
     })
+}
+
+fn with_blanks(text: &str, is_bold: bool) -> String {
+    let mut words: Vec<&str> = text.split_whitespace().map(|word| if fonts::is_built_in(word, is_bold) { word } else { BLANK }).collect();
+    words.dedup_by(|one, other| *one == BLANK && *other == BLANK);
+    words.join(" ")
 }
 
 /// The size in dots, and the lines. `width`: that of a line at a size.

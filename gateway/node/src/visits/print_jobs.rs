@@ -144,25 +144,26 @@ impl PrintJobs {
                 Cause::Failure(reason) => Err(reason),
                 Cause::Request | Cause::NewPass => self.print(&id, &visit, &printer).await,
             };
-            let kind = match result {
-                Ok(Printed::Confirmed) => StepKind::BadgePrinted,
-                Ok(Printed::Sent) => StepKind::BadgeSent,
-                Err(_) => StepKind::BadgeFailed,
+            let (kind, text) = match result {
+                Ok((Printed::Confirmed, remark)) => (StepKind::BadgePrinted, remark),
+                Ok((Printed::Sent, remark)) => (StepKind::BadgeSent, remark),
+                Err(reason) => (StepKind::BadgeFailed, Some(reason)),
             };
-            self.commit(&id, VisitAction::Note { kind, subject: Some(printer.clone()), text: result.err().map(Into::into) }).await;
+            self.commit(&id, VisitAction::Note { kind, subject: Some(printer.clone()), text: text.map(Into::into) }).await;
         }
         // The job is still due if the group has no leader, or this replica is behind.
         tokio::time::sleep(PAUSE).await;
         printer
     }
 
-    async fn print(&self, id: &InstanceId, visit: &Visit, name: &str) -> Result<Printed, &'static str> {
+    /// Also returns a remark for the desk.
+    async fn print(&self, id: &InstanceId, visit: &Visit, name: &str) -> Result<(Printed, Option<&'static str>), &'static str> {
         let printer = self.printers.mesh.state().read().printers_at(&self.site).find(|printer| *printer.name == *name).cloned();
         let printer = printer.ok_or("no-printer")?;
         let code = (self.pass_text)(visit).filter(|_| can_print(&self.register(), visit)).ok_or("no-pass")?;
         let (plain, only_for) = self.printers.badge(visit);
-        let checked = tokio::task::spawn_blocking(move || plain.has_printable_name().then_some(plain)).await;
-        let plain = checked.ok().flatten().ok_or("no-font")?;
+        let checked = tokio::task::spawn_blocking(move || plain.has_printable_name().then(|| (plain.has_blanks(), plain))).await;
+        let (has_blanks, plain) = checked.ok().flatten().ok_or("no-font")?;
         let badge = Badge { code, photo: self.photos.read(id, visit).await, ..plain };
         let others = timeout(CODE_WAIT_MAX, Box::pin(self.other_codes(visit))).await;
         let mut labels = vec![badge.clone()];
@@ -177,7 +178,7 @@ impl PrintJobs {
                 error.as_str()
             })?;
         }
-        if others.is_ok() { Ok(printed) } else { Err("no-other-code") }
+        if others.is_ok() { Ok((printed, has_blanks.then_some("blanks"))) } else { Err("no-other-code") }
     }
 
     /// Waits until each system that makes its own code has delivered it. Returns its doors, and the picture.

@@ -65,6 +65,7 @@ print-not-withdrawn = Das Schild wartet noch im Drucker oder seinem Server und l
 print-too-late = Das Schild konnte nicht innerhalb von fünf Minuten gedruckt werden. Drucken Sie noch einmal.
 print-no-printer = Das Gebäude hat diesen Drucker nicht mehr.
 print-no-font = Das Schild wurde nicht gedruckt, weil das Gateway keine Schriftart für diesen Namen hat. Ergänzen Sie die lateinische Schreibweise in Klammern oder lassen Sie eine Schriftart installieren, und drucken Sie erneut.
+print-blanks = Das Schild hat eine leere Zeile, weil das Gateway keine Schriftart für die Firma, den Gastgeber oder eine Tür hat. Füllen Sie sie von Hand aus oder lassen Sie eine Schriftart installieren.
 print-no-pass = Das Schild wurde nicht gedruckt, weil der Besucher gegangen war oder keinen gültigen Ausweis hatte.
 print-no-other-code = Das Etikett mit dem Code des anderen Zutrittssystems fehlt. Drucken Sie erneut, sobald es den Ausweis bestätigt hat.
 done-visit-badge = Das Schild ist angefordert. Der Besuch zeigt das Ergebnis.

@@ -65,6 +65,7 @@ print-not-withdrawn = The badge is still waiting in the printer or its server, a
 print-too-late = The badge could not be printed within five minutes. Print again.
 print-no-printer = The building no longer has this printer.
 print-no-font = The badge was not printed, because the gateway has no font for this name. Add its Latin spelling in brackets, or have a font installed, and print again.
+print-blanks = The badge has a blank line, because the gateway has no font for the company, the host or a door. Fill it in by hand, or have a font installed.
 print-no-pass = The badge was not printed, because the visitor had left or had no working pass.
 print-no-other-code = The label with the code of the other access control system is missing. Print again once that system has confirmed the pass.
 done-visit-badge = The badge is requested. The visit shows the result.
