@@ -50,13 +50,18 @@ impl State {
 
     /// Whether several declared people have this name.
     pub fn is_shared_name(&self, name: &str) -> bool {
-        self.people.is_shared_name(name)
+        self.people.count_named(name) > 1
+    }
+
+    /// Whether a declared person has this name.
+    pub fn has_person_named(&self, name: &str) -> bool {
+        self.people.count_named(name) > 0
     }
 
     /// The name of a person, followed by their id if somebody else has that name too. For every row, list and export; not for `apply`.
     pub fn distinct_name(&self, id: &str) -> Option<String> {
         let name = self.known_name(id)?;
-        Some(if self.people.is_shared_name(name) { spalla_shared::names::with_id(name, id) } else { name.to_owned() })
+        Some(if self.is_shared_name(name) { spalla_shared::names::with_id(name, id) } else { name.to_owned() })
     }
 
     /// [`Self::distinct_name`], the title of a team, or else the id.

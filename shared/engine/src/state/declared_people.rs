@@ -71,9 +71,9 @@ impl DeclaredPeople {
         self.by_id.get(id).map(Arc::as_ref)
     }
 
-    /// Whether several people have this full name. Not for `apply`.
-    pub fn is_shared_name(&self, name: &str) -> bool {
-        self.namesakes.is_shared(name)
+    /// The number of people with this full name. Not for `apply`.
+    pub fn count_named(&self, name: &str) -> u32 {
+        self.namesakes.count(name)
     }
 
     /// The entries in the roles of active people, each once.

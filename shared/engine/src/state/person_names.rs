@@ -44,8 +44,8 @@ impl Namesakes {
         }
     }
 
-    pub fn is_shared(&self, name: &str) -> bool {
-        self.0.get(&hash(&identity(name))).is_some_and(|count| *count > 1)
+    pub fn count(&self, name: &str) -> u32 {
+        self.0.get(&hash(&identity(name))).copied().unwrap_or(0)
     }
 }
 

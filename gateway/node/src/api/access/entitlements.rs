@@ -1,6 +1,7 @@
 //! Who may open a door, and which doors a person may open: by access rules, and by the passes that flows have granted.
 
 use super::titles::{self, position};
+use super::visits::namesakes::tell_visitors_apart;
 use super::visits::rights::Rights;
 use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
@@ -177,11 +178,12 @@ pub(super) fn name_visitors(app: &App, principal: &Principal, mut holders: Vec<&
     let (wanted, rights) = (holders.iter().map(|holder| holder.id.clone()).collect::<BTreeSet<_>>(), Rights::of(app, principal));
     let names = app.visits().select_with(&Vec::from_iter(wanted.iter().map(String::as_str)), |_, visit| {
         let id = &visit.journey.as_ref()?.visitor_id;
-        (wanted.contains(&**id) && rights.sees(visit)).then(|| (id.to_string(), visit.visitor.name.to_string()))
+        (wanted.contains(&**id) && rights.sees(visit)).then(|| (id.clone(), visit.visitor.name.to_string()))
     });
-    let names: BTreeMap<String, String> = names.into_iter().collect();
+    let mut names: BTreeMap<PersonId, String> = names.into_iter().collect();
+    tell_visitors_apart(app, &rights, names.iter_mut().map(|(id, name)| (name, id)).collect());
     for holder in holders {
-        if let Some(name) = names.get(&holder.id) {
+        if let Some(name) = names.get(holder.id.as_str()) {
             holder.title.clone_from(name);
         }
     }

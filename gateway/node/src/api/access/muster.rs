@@ -55,6 +55,9 @@ async fn summaries(app: App, principal: Principal, _: ListRollCalls) -> Result<D
         }
         let totals = totals(&roll_call.entries);
         let mut sought = roll_call.entries;
+        if totals.needs_help + totals.missing > 0 {
+            tell_apart(sought.iter_mut().map(|entry| (&mut entry.name, entry.person.as_str())));
+        }
         sought.retain(|entry| matches!(state_of(entry), Some(MarkState::NeedsHelp | MarkState::Missing)));
         sought.sort_by_key(state_of);
         let mesh = app.group.state().read();
@@ -170,7 +173,11 @@ pub(in crate::api) fn own_row(app: &App, site: &SiteId, person: &PersonId) -> Re
 async fn not_reached(app: App, _: Principal, ListNotReached { site, query }: ListNotReached) -> Result<Page<NotReachedPerson>, ApiError> {
     let site = SiteId::new(site);
     let group = app.local_group(&GroupId::of_site(&site))?;
-    let missed = read_roll_call(&app, &group, &site).missed.into_iter().map(|(person, Missed { name, reason })| {
+    let mut roll_call = read_roll_call(&app, &group, &site);
+    roll_call.entries.retain(|entry| !roll_call.missed.contains_key(entry.person.as_str()));
+    let reached = roll_call.entries.iter_mut().map(|entry| (&mut entry.name, entry.person.as_str()));
+    tell_apart(roll_call.missed.iter_mut().map(|(person, missed)| (&mut missed.name, person.as_str())).chain(reached));
+    let missed = roll_call.missed.into_iter().map(|(person, Missed { name, reason })| {
         (position(&name, &person), NotReachedPerson { id: person.to_string(), name, reason: reason.into() })
     });
     let people = missed.collect();

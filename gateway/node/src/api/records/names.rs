@@ -1,5 +1,6 @@
 //! The names of what records refer to by id: people, devices, roles, visits and their passes.
 
+use crate::api::access::visits::namesakes::tell_visitors_apart;
 use crate::api::access::visits::rights::Rights;
 use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
@@ -87,9 +88,9 @@ fn select(
         let visitor = ids.and(visit.journey.as_ref()).map(|journey| &journey.visitor_id);
         let own = visit.passes().chain(visitor.map(PersonId::as_text)).map(|id| &**id).chain([id.as_str()]);
         let names: Vec<AuditName> = own.filter_map(|id| named(id, &visit.visitor.name)).collect();
-        (rights.sees(visit) && !names.is_empty()).then(|| (i64::MAX.abs_diff(visit.created_at.millis()), names))
+        (rights.sees(visit) && !names.is_empty()).then(|| (i64::MAX.abs_diff(visit.created_at.millis()), visit.visitor_id(id), names))
     };
-    let visits = match ids {
+    let mut visits = match ids {
         Some(ids) => app.visits().select_with(&Vec::from_iter(ids.iter().map(String::as_str)), names_of),
         None => {
             let (recent, ended) = app.visits().select_recent(names_of);
@@ -97,7 +98,15 @@ fn select(
             stubs.filter_map(|stub| names_of(&stub.id, &stub.visit)).chain(recent).collect()
         }
     };
+    if ids.is_some() {
+        let mut rows = Vec::new();
+        for (_, visitor, names) in &mut visits {
+            let visitor = &*visitor;
+            rows.extend(names.iter_mut().map(|one| (&mut one.name, visitor)));
+        }
+        tell_visitors_apart(app, &rights, rows);
+    }
     // Keys are compared as texts.
-    let visits = visits.into_iter().flat_map(|(age, names)| names.into_iter().map(move |one| (format!("1,{age:020},{}", one.id), one)));
+    let visits = visits.into_iter().flat_map(|(age, _, names)| names.into_iter().map(move |one| (format!("1,{age:020},{}", one.id), one)));
     declared.into_iter().map(|one| (format!("0,{}", one.id), one)).chain(visits).collect()
 }

@@ -14,6 +14,7 @@ mod kinds;
 mod kiosk;
 mod kiosk_hosts;
 mod list;
+pub(in crate::api) mod namesakes;
 mod photos;
 mod printing;
 mod proposals;
