@@ -1,6 +1,7 @@
 //! What the lists of people and of visits have in common: their cells, what was not read, and how people write names and addresses.
 
 use serde::{Deserialize, Serialize};
+use spalla_shared::names::includes;
 use std::collections::BTreeMap;
 use std::fmt;
 use utoipa::ToSchema;
@@ -165,8 +166,8 @@ impl<'s> Row<'s> {
 
     /// Next to "Vorname", "Name" is the last name; next to "Surname", it is the first one.
     pub fn name(&self) -> Option<String> {
-        let words = |name: &str| format!(" {} ", name.to_lowercase().replace(',', " "));
-        let has = |name: &str, part: &str| name != part && words(name).contains(&words(part));
+        // `Martin-Lopez` next to `Martin` is a last name.
+        let has = |name: &str, part: &str| name.contains([' ', ',']) && includes(name, part) && !includes(part, name);
         match ["name", "first_name", "last_name"].map(|field| self.line(field)) {
             [Some(name), Some(first), None] if !has(&name, &first) => Some(format!("{first} {name}")),
             [Some(name), None, Some(last)] if !has(&name, &last) => Some(format!("{name} {last}")),

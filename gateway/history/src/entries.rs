@@ -18,6 +18,7 @@ use rusqlite::{Connection, OptionalExtension, Transaction, params, params_from_i
 use spalla_engine::record::RecordBody;
 use spalla_engine::state::register::RegisterEntry;
 use spalla_shared::id::{InstanceId, SiteId};
+use spalla_shared::names::{RecordText, Search};
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -32,6 +33,8 @@ pub struct EntryFilter {
     pub sites: Vec<(SiteId, Timestamp, Timestamp)>,
     /// One of them must be part of a value; empty: no search.
     pub search_forms: Vec<String>,
+    /// The search as typed, if it may be a name. It also finds entries that have none of `search_forms`.
+    pub name: Option<String>,
     pub only_late: bool,
 }
 
@@ -41,9 +44,11 @@ impl EntryFilter {
         let is_within = |(site, from, until): &(SiteId, Timestamp, Timestamp)| {
             entry.site.as_ref() == Some(site) && (*from..*until).contains(&entry.listed_at())
         };
+        let has_form = || self.search_forms.iter().any(|form| entry.search.contains(form.as_str()));
+        let has_name = |name: &str| Search::new(name).finds_in_record(&RecordText::new(&[&*entry.search]));
         *entry.register == *self.register
             && self.sites.iter().any(is_within)
-            && (self.search_forms.is_empty() || self.search_forms.iter().any(|form| entry.search.contains(form.as_str())))
+            && (self.search_forms.is_empty() || has_form() || self.name.as_deref().is_some_and(has_name))
             && (!self.only_late || entry.has_missed_a_target(now))
     }
 
@@ -56,8 +61,10 @@ impl EntryFilter {
             sql.push_str(" AND is_late");
         }
         if !self.search_forms.is_empty() {
-            sql.push_str(&format!(" AND ({})", vec!["instr(search, ?)"; self.search_forms.len()].join(" OR ")));
-            values.extend(self.search_forms.iter().cloned().map(SqlValue::from));
+            let mut alternatives = vec!["instr(search, ?)"; self.search_forms.len()];
+            alternatives.extend(self.name.is_some().then_some("has_name(search, ?)"));
+            sql.push_str(&format!(" AND ({})", alternatives.join(" OR ")));
+            values.extend(self.search_forms.iter().chain(&self.name).cloned().map(SqlValue::from));
         }
         let mut by_period: BTreeMap<(Timestamp, Timestamp), Vec<&SiteId>> = BTreeMap::new();
         for (site, from, until) in &self.sites {

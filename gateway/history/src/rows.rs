@@ -38,7 +38,7 @@ pub struct AuditFilter {
     pub device: Option<String>,
     /// Only records that name a device at this site, or the site itself.
     pub site: Option<String>,
-    /// Text in any part of the record, in any case and with any accents.
+    /// Text in any part of the record, in any case and with any accents, or a name in any order and script.
     pub search: Option<String>,
     /// Of each list, one text must occur in the record, or in the question that it answers. Compared as `search` is.
     pub terms: Vec<Vec<String>>,

@@ -4,6 +4,7 @@ use super::{HistoryError, indexes, sizes};
 use rusqlite::functions::FunctionFlags;
 use rusqlite::{Connection, OpenFlags, OptionalExtension};
 use spalla_shared::id::GroupId;
+use spalla_shared::names::{RecordText, Search};
 use spalla_shared::search_text;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -280,6 +281,10 @@ pub fn open_for_reading(path: &Path) -> Result<Connection, HistoryError> {
 /// For queries only: a file whose schema names them could not be opened by other programs.
 fn add_functions(connection: &Connection) -> rusqlite::Result<()> {
     let flags = FunctionFlags::SQLITE_UTF8 | FunctionFlags::SQLITE_DETERMINISTIC;
+    connection.create_scalar_function("has_name", 2, flags, |call| {
+        let search = call.get_or_create_aux(1, |typed| typed.as_str().map(Search::new))?;
+        Ok(call.get_raw(0).as_str().is_ok_and(|text| search.finds_in_record(&RecordText::new(&[text]))))
+    })?;
     connection.create_scalar_function("compact", 1, flags, |call| Ok(call.get::<Option<String>>(0)?.as_deref().map(search_text::compact)))
 }
 

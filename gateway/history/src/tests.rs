@@ -474,6 +474,8 @@ async fn the_audit_trail_is_searched_by_person_device_site_and_text() {
         (AuditFilter { search: text("100% N"), ..AuditFilter::default() }, vec![3]),
         (AuditFilter { terms: vec![vec!["anna".into(), "100% n".into()]], ..AuditFilter::default() }, vec![3, 2, 1]),
         (AuditFilter { terms: vec![vec!["anna".into()], vec!["nowhere".into()]], ..AuditFilter::default() }, vec![]),
+        (AuditFilter { search: text("Renée, Mueller"), ..AuditFilter::default() }, vec![3]),
+        (AuditFilter { terms: vec![vec!["renee müller".into()]], ..AuditFilter::default() }, vec![3]),
         (AuditFilter { search: text("Muller and Renée"), ..AuditFilter::default() }, vec![3]),
         (AuditFilter { terms: ["Muller", "müller", "Renée"].map(|word| vec![word.to_owned()]).into(), ..AuditFilter::default() }, vec![3]),
         (AuditFilter { search: text("%"), site: text("hq"), ..AuditFilter::default() }, vec![]),

@@ -1,11 +1,10 @@
 //! Compares the name in a document with the name in an invitation. Nothing is fuzzy: a name that is only similar needs a person.
+//!
+//! Titles and punctuation follow ICAO Doc 9303, part 3, section 4.6, and truncation follows part 4, section 4.2.3.
 
+use super::transcription::transcriptions;
 use super::{PARTICLES, TITLES, forms};
-use crate::unicode::Case;
-use any_ascii::{any_ascii, any_ascii_char};
-use icu_normalizer::ComposingNormalizerBorrowed;
-use mrz::CyrillicLanguage::{Belarusian, Bulgarian, Macedonian, Russian, Serbian, Ukrainian};
-use mrz::TransliterationStyle::{Expanded, Simple, XxSuffix};
+use any_ascii::any_ascii;
 use std::collections::BTreeSet;
 use std::fmt;
 
@@ -19,8 +18,10 @@ const PLACEHOLDERS: [&str; 2] = ["FNU", "LNU"];
 pub struct DocumentName {
     surname: Vec<String>,
     given: Vec<String>,
-    /// The name did not fit into the document, so any word can be cut short.
-    is_truncated: bool,
+    /// Those of its words that the issuer may have cut short.
+    truncated: Vec<String>,
+    /// Further words may follow its last one.
+    may_continue: bool,
 }
 
 impl DocumentName {
@@ -29,12 +30,20 @@ impl DocumentName {
         let read = |text| words(text).into_iter().filter(|word| !PLACEHOLDERS.contains(&word.as_str())).take(WORDS_MAX).collect::<Vec<_>>();
         let [surname, given] = [surname, given].map(read);
         let (surname, given) = if surname.is_empty() { (given, surname) } else { (surname, given) };
-        (!surname.is_empty()).then_some(Self { surname, given, is_truncated: false })
+        (!surname.is_empty()).then_some(Self { surname, given, truncated: Vec::new(), may_continue: false })
     }
 
+    /// For a field of a driving licence that is marked as truncated. Each of its words keeps at least its first letter.
     #[must_use]
-    pub fn truncated(self, is_truncated: bool) -> Self {
-        Self { is_truncated, ..self }
+    pub fn with_truncated(mut self, field: &str) -> Self {
+        self.truncated.extend(words(field));
+        self
+    }
+
+    /// For a name that fills its field in a machine-readable zone. Any word may be cut short, and the last ones may be missing.
+    #[must_use]
+    pub fn filling_zone(self) -> Self {
+        Self { truncated: self.surname.iter().chain(&self.given).cloned().collect(), may_continue: true, ..self }
     }
 
     /// Whether `invited` consists of words of this name, in any order, with a surname and a given name among them.
@@ -43,15 +52,26 @@ impl DocumentName {
             let plain: String = words.iter().map(String::as_str).filter(|word| !is_addition(word)).collect();
             [words.concat(), plain].iter().any(|letters| self.spells(letters, 0, &mut BTreeSet::new()))
         };
-        forms(invited).flat_map(spellings).any(|words| fits(&words) || (self.is_truncated && fits(&self.cut(&words))))
+        let mut spellings = forms(invited).flat_map(transcriptions).map(|spelling| words(&spelling));
+        spellings.any(|words| fits(&words) || (!self.truncated.is_empty() && fits(&self.cut(&words))))
     }
 
-    /// Cuts each word to the longest word of this name that begins it, and that stands for no other.
+    /// Shortens `words` as the issuer may have: each to the longest truncated word that begins it, and that stands for no other.
     fn cut(&self, words: &[String]) -> Vec<String> {
-        let mut free: Vec<&String> = self.surname.iter().chain(&self.given).filter(|own| !words.contains(own)).collect();
+        let is_own = |word: &String| self.surname.contains(word) || self.given.contains(word);
+        let mut free: Vec<&String> = self.truncated.iter().filter(|own| !words.contains(own)).collect();
         free.sort_by_key(|own| own.len());
-        let cut = |word: &String| free.iter().rposition(|own| word.starts_with(own.as_str())).map_or(word, |at| free.remove(at)).clone();
-        words.iter().map(cut).collect()
+        let mut cut: Vec<String> = Vec::new();
+        for word in words.iter().filter(|word| is_own(word) || !TITLES.contains(&word.as_str())) {
+            let beginning = if is_own(word) { None } else { free.iter().rposition(|own| word.starts_with(own.as_str())) };
+            let word = beginning.map_or(word, |at| free.remove(at));
+            let last_part = if self.given.is_empty() { &self.surname } else { &self.given };
+            let is_left_out = self.may_continue && !is_own(word) && cut.ends_with(last_part);
+            if !is_left_out {
+                cut.push(word.clone());
+            }
+        }
+        cut
     }
 
     /// Whether words that are not in the bit set `used` spell `letters`. Blanks do not count: documents join and split names freely.
@@ -82,34 +102,6 @@ fn identifies(part: &[String], used: u16) -> bool {
 /// A title or an initial.
 fn is_addition(word: &str) -> bool {
     word.len() == 1 || TITLES.contains(&word)
-}
-
-/// The ways in which issuers write a name.
-fn spellings(name: &str) -> BTreeSet<Vec<String>> {
-    let name = ComposingNormalizerBorrowed::new_nfc().normalize(name).upper_case();
-    let by_word = |write: &dyn Fn(&str) -> String| name.split([' ', '-']).map(write).collect::<Vec<_>>().join(" ");
-    let mut all = vec![name.clone()];
-    if !name.is_ascii() {
-        all.extend([Expanded, Simple, XxSuffix].map(|style| mrz::transliterate(&name, style)));
-        let languages = [Russian, Belarusian, Bulgarian, Serbian, Ukrainian, Macedonian];
-        all.extend(languages.map(|language| by_word(&|word| mrz::transliterate_cyrillic(word, language))));
-        all.push(by_word(&from_greek));
-    }
-    all.iter().map(|spelling| words(spelling)).collect()
-}
-
-/// Greek passports write some letters by their neighbours.
-fn from_greek(word: &str) -> String {
-    let letters: Vec<char> = format!(" {word} ").chars().collect();
-    let latin = |around: &[char]| match (around[0], around[1], around[2]) {
-        ('Ο', 'Υ' | 'Ύ', _) => "U",
-        ('Α' | 'Ε' | 'Η', 'Υ' | 'Ύ', next) if "ΘΚΞΠΣΤΦΧΨ ".contains(next) => "F",
-        ('Α' | 'Ε' | 'Η', 'Υ' | 'Ύ', _) => "V",
-        (_, 'Γ', 'Γ' | 'Ξ' | 'Χ') => "N",
-        (_, letter, _) => any_ascii_char(letter),
-    };
-    let text: String = letters.windows(3).map(latin).collect();
-    if word.starts_with("ΜΠ") { text.replacen("MP", "B", 1) } else { text }
 }
 
 fn words(text: &str) -> Vec<String> {

@@ -13,17 +13,20 @@
 mod document;
 mod screening;
 mod search;
+mod transcription;
 
 pub use document::DocumentName;
 pub use screening::Screened;
-pub use search::Search;
+pub use search::{RecordText, Search};
 
 use crate::unicode::{Case, Letter};
 use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 use std::collections::BTreeMap;
 
 /// An invitation can have these, and a document not.
-const TITLES: [&str; 15] = ["DIPL", "DR", "FRAU", "HERR", "II", "III", "ING", "JR", "MISS", "MR", "MRS", "MS", "PHD", "PROF", "SR"];
+const TITLES: [&str; 16] = ["DIPL", "DR", "FRAU", "HERR", "II", "III", "ING", "JR", "MISS", "MR", "MRS", "MS", "PHD", "PROF", "SIR", "SR"];
+/// What follows a name after a comma, and is no first name.
+const SUFFIXES: &str = "jr sr ii iii iv md phd rn np lpn cna pharmd dds esq mba msc bsc inc llc ltd gmbh";
 /// Such a word alone does not stand for a longer name.
 const PARTICLES: [&str; 14] = ["AL", "BIN", "DA", "DE", "DEL", "DEN", "DER", "DI", "DOS", "EL", "LA", "LE", "VAN", "VON"];
 
@@ -45,6 +48,11 @@ pub fn identity(name: &str) -> String {
 pub fn includes(name: &str, part: &str) -> bool {
     let own = words(name);
     words(part).iter().all(|word| own.iter().any(|other| are_spellings(word, other))) || identity(name) == identity(part)
+}
+
+/// Whether one [`includes`] the other, as `Berg, Dr. Kai` and `Kai Berg`.
+pub fn full_names_agree(one: &str, other: &str) -> bool {
+    includes(one, other) || includes(other, one)
 }
 
 /// Whether a word of one name fits a word of the other, as for [`includes`].
@@ -97,6 +105,16 @@ pub fn tell_apart<'r>(rows: impl IntoIterator<Item = (&'r mut String, &'r str)>)
     for (name, id) in by_name.into_values().filter(|rows| rows.len() > 1).flatten() {
         *name = with_id(name, id);
     }
+}
+
+/// `Reyes, Nina` is `Nina Reyes`, and `King, Jr., Sam` is `Sam King, Jr.`.
+pub fn in_spoken_order(name: &str) -> String {
+    let is_suffix = |part: &&str| SUFFIXES.split(' ').any(|suffix| suffix.eq_ignore_ascii_case(&part.replace('.', "")));
+    let mut parts = name.split(',').map(str::trim).filter(|part| !part.is_empty());
+    let last = parts.next().unwrap_or_default();
+    let (suffixes, others): (Vec<&str>, Vec<&str>) = parts.partition(is_suffix);
+    let [first] = others[..] else { return name.into() };
+    suffixes.into_iter().fold(format!("{first} {last}"), |name, suffix| format!("{name}, {suffix}"))
 }
 
 /// `Berg` for `Dr. Berg`.

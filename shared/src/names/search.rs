@@ -3,6 +3,7 @@
 use super::{fold, is_separator, is_written_without_blanks};
 use crate::search_text::folded;
 use icu_normalizer::DecomposingNormalizerBorrowed;
+use std::cell::OnceCell;
 
 /// Letters from which a word is also found in the middle of another: `Donald` in `MacDonald`.
 const INNER_LEN_MIN: usize = 4;
@@ -15,6 +16,7 @@ pub struct Search {
     words: Vec<Readings>,
     /// Several words as one: `van der Meulen` finds `Vandermeulen`.
     joined: Option<Readings>,
+    may_be_name: bool,
 }
 
 impl Search {
@@ -22,7 +24,31 @@ impl Search {
         let words = typed.split(|letter: char| letter.is_whitespace() || matches!(letter, ',' | '，' | '،'));
         let words: Vec<Readings> = words.filter_map(Readings::without_blanks).collect();
         let joined = if words.len() > 1 { Readings::without_blanks(typed) } else { None };
-        Self { typed: folded(typed.trim()), words, joined }
+        let is_of_id = |letter: char| letter.is_ascii() && !letter.is_ascii_alphabetic() && !" ,-'".contains(letter);
+        let may_be_name = !words.is_empty() && !typed.replace(". ", " ").trim_end_matches('.').contains(is_of_id);
+        Self { typed: folded(typed.trim()), words, joined, may_be_name }
+    }
+
+    /// False for numbers, addresses and most ids.
+    pub fn may_be_name(&self) -> bool {
+        self.may_be_name
+    }
+
+    /// As [`Self::finds`], for searches that read millions of records. All words of a name must be in one string of the record's JSON.
+    /// What cannot be a name is found only as it was typed.
+    pub fn finds_in_record(&self, record: &RecordText) -> bool {
+        if record.folded.contains(&self.typed) {
+            return true;
+        }
+        if !self.may_be_name {
+            return false;
+        }
+        let letters = record.letters();
+        let occurs = |word: &Readings| word.own.iter().chain(&word.transliterated).any(|reading| letters.contains(reading.as_str()));
+        let may_be_in_ascii = self.words.iter().all(occurs);
+        let may_have_name = |text: &&str| may_be_in_ascii || !text.is_ascii();
+        let strings = record.parts.iter().copied().filter(may_have_name).flat_map(|part| part.split('"'));
+        strings.filter(may_have_name).any(|text| self.has_words(text, true))
     }
 
     /// An empty search finds everything.
@@ -52,6 +78,25 @@ impl Search {
                 || word.transliterated.iter().any(|word| word.len() > 1 && text.own.iter().any(|reading| is_in(reading, word)))
         };
         (!self.words.is_empty() && self.words.iter().all(is_found)) || self.joined.as_ref().is_some_and(is_found)
+    }
+}
+
+/// A record as text, prepared once for all searches in it.
+pub struct RecordText<'t> {
+    parts: &'t [&'t str],
+    folded: String,
+    letters: OnceCell<String>,
+}
+
+impl<'t> RecordText<'t> {
+    /// `parts`: texts or JSON. No name spans two of them.
+    pub fn new(parts: &'t [&'t str]) -> Self {
+        Self { parts, folded: folded(&parts.join(" ")), letters: OnceCell::new() }
+    }
+
+    /// Its letters a to z. They rule out most records before these are split into words.
+    fn letters(&self) -> &str {
+        self.letters.get_or_init(|| self.folded.bytes().filter(u8::is_ascii_lowercase).map(char::from).collect())
     }
 }
 

@@ -71,6 +71,18 @@ fn a_search_finds_every_spelling() {
 }
 
 #[test]
+fn a_record_is_found_by_every_spelling_of_a_name_in_one_of_its_strings() {
+    let finds = |typed: &str, json: &str| Search::new(typed).finds_in_record(&RecordText::new(&[json]));
+    let is_found = |typed: &str, name: &str| !Search::new(typed).may_be_name() || finds(typed, &format!(r#"{{"to":"for {name}","n":1}}"#));
+    assert_eq!(failures(&["same", "found"], is_found), []);
+    for typed in ["garcia maria", "García", "Garcia, Maria", "M. Garcia"] {
+        assert!(finds(typed, r#"{"name":"Maria Garcia"}"#) && finds(typed, r#"{"name":"María García"}"#), "{typed}");
+    }
+    assert!(!finds("garcia maria", r#"{"name":"Maria Berg","host":"Kai Garcia"}"#));
+    assert!(finds("hq/door", r#"{"door":"HQ/door-1"}"#) && !finds("hq/door", r#"{"door":"hq-door"}"#));
+}
+
+#[test]
 fn a_search_finds_parts_of_a_name_and_little_else() {
     for (typed, text, is_found) in [
         ("gar mar", "Maria Garcia", true),

@@ -196,7 +196,7 @@ impl Import<'_> {
                 if choice == MarkedRows::Deactivate {
                     person.active = Some(false);
                 }
-                let other = before.filter(|known| !row::names_agree(&known.name, &person.name));
+                let other = before.filter(|known| !spalla_shared::names::full_names_agree(&known.name, &person.name));
                 renamed.extend(other.map(|known| format!("{} → {}", known.name, person.name)));
                 if let Some(first) = listed.insert(person.id.clone(), row.number) {
                     return Err(RowProblem::Twice(first));

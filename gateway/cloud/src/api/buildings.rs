@@ -13,6 +13,7 @@ use serde_json::json;
 use spalla_api::ApiError;
 use spalla_api::content::Raw;
 use spalla_broker::clock::wall_now;
+use spalla_shared::names::Search;
 use spalla_shared::topic::{NAME_RULE, is_name};
 use std::convert::Infallible;
 use std::time::Duration;
@@ -40,11 +41,11 @@ async fn list(app: App, Session { operator, .. }: Session, ListBuildings { query
         unreachable: count(|building| building.connection == Connection::Unreachable),
         people_inside: fleet.buildings.iter().map(|building| building.people_inside).sum(),
     };
-    let search = query.search.trim().to_lowercase();
+    let search = Search::new(&query.search);
     let is_found = |building: &&Building| {
         let (labels, titles) = (building.labels.join(" "), format!("{} {}", building.title, building.organisation_title));
-        let names = format!("{}/{}/{} {titles} {labels}", building.organisation, building.mesh, building.site).to_lowercase();
-        names.contains(&search) && query.id.is_none_or(|id| building.id == id)
+        let names = format!("{}/{}/{} {titles} {labels}", building.organisation, building.mesh, building.site);
+        search.finds(&names) && query.id.is_none_or(|id| building.id == id)
     };
     let (start, limit) = (query.after.unwrap_or(0), page_len(query.limit));
     let mut found = fleet.buildings.iter().filter(is_found).skip(start);

@@ -11,11 +11,14 @@ use crate::ingest::report::{EventClass, GroupName};
 use serde::Serialize;
 use spalla_broker::clock::wall_now;
 use spalla_service::uplink::event_sequence::{Counts, EventSequence};
+use spalla_shared::names::{RecordText, Search};
 use spalla_shared::time::Timestamp;
 use std::collections::HashMap;
 
 /// Events that one search examines. Older ones are found with the next page.
 const SEARCHED_MAX: i64 = 200_000;
+/// Events that a search reads at once. Neither database can compare names.
+const SEARCH_BATCH_LEN: usize = 500;
 /// The copy of a record arrives at the latest when a building returns that was cut off for its longest offline lease of 30 days.
 const COPY_DELAY_MAX_MS: i64 = 35 * 24 * HOUR_MS;
 /// A gateway that is offline for this long counts as replaced.
@@ -39,7 +42,7 @@ pub struct StoredEvent {
 
 #[derive(Clone, Debug, Default)]
 pub struct EventFilter {
-    /// Text in the event, upper and lower case alike.
+    /// Text or a name in the event.
     pub text: String,
     pub building: Option<i64>,
     pub alarms_only: bool,
@@ -262,16 +265,10 @@ fn events(connection: &mut Connection, operator: String, filter: &EventFilter) -
     };
     // Alarms are few, and an old one must not be overlooked.
     let oldest = if filter.alarms_only { 0 } else { newest.saturating_sub(SEARCHED_MAX) };
-    let mut values: Vec<Value> = values![operator, newest, oldest, filter.limit].into();
-    let mut condition = |text: &str, value: Value| {
-        values.push(value);
-        format!("AND {text} ${}", values.len())
-    };
-    let building = filter.building.map(|building| condition("events.building =", building.into())).unwrap_or_default();
-    let text = match filter.text.is_empty() {
-        true => String::new(),
-        false => condition("lower(body) LIKE", like(&filter.text.to_lowercase()).into()) + r" ESCAPE '\'",
-    };
+    let batch_len = if filter.text.is_empty() { filter.limit } else { SEARCH_BATCH_LEN };
+    let mut values: Vec<Value> = values![operator, newest, oldest, batch_len].into();
+    values.extend(filter.building.map(Value::from));
+    let building = if filter.building.is_some() { "AND events.building = $5" } else { "" };
     let (open, index) = match (filter.alarms_only, filter.building) {
         (true, _) => ("AND open = 1", connection.with_index("open_alarms")),
         (false, Some(_)) => ("", connection.with_index("events_by_building")),
@@ -280,19 +277,23 @@ fn events(connection: &mut Connection, operator: String, filter: &EventFilter) -
     let originals = if filter.originals_only { "AND is_copy = 0" } else { "" };
     let sql = format!(
         "SELECT {EVENT_COLUMNS} FROM events {index} JOIN meshes ON meshes.id = events.mesh LEFT JOIN buildings ON buildings.id = events.building \
-         WHERE {VISIBLE} AND events.id <= $2 AND events.id > $3 {open} {originals} {building} {text} ORDER BY events.id DESC LIMIT $4"
+         WHERE {VISIBLE} AND events.id <= $2 AND events.id > $3 {open} {originals} {building} ORDER BY events.id DESC LIMIT $4"
     );
-    let events: Vec<StoredEvent> = connection.query(&sql, &values)?.iter().map(stored_event).collect();
+    let search = Search::new(&filter.text);
+    let is_found = |row: &&Row| search.finds_in_record(&RecordText::new(&[row.optional_text(8).unwrap_or_default()]));
+    let mut events: Vec<StoredEvent> = Vec::new();
+    while events.len() < filter.limit {
+        let rows = connection.query(&sql, &values)?;
+        let missing = filter.limit - events.len();
+        events.extend(rows.iter().filter(is_found).take(missing).map(stored_event));
+        let Some(last) = rows.get(batch_len - 1) else { break };
+        values[1] = Value::from(last.number(0) - 1);
+    }
     let next = match events.last() {
         Some(last) if events.len() >= filter.limit => Some(last.id),
         _ => (oldest > 0).then_some(oldest + 1),
     };
     Ok(EventPage { events, next })
-}
-
-/// A pattern for `LIKE` that finds `text` anywhere.
-fn like(text: &str) -> String {
-    format!("%{}%", text.replace('\\', r"\\").replace('%', r"\%").replace('_', r"\_"))
 }
 
 /// As [`stored_event`] reads them.

@@ -106,6 +106,18 @@ async fn events_are_found_by_text_and_page() {
 }
 
 #[tokio::test]
+async fn an_old_event_is_found_by_every_spelling_of_a_name() {
+    for store in stores().await {
+        let named = ReceivedEvent { body: r#"{"who":"María García"}"#.into(), ..event(1, EventClass::State, "x") };
+        write(&store, [batch(1, 0, vec![named]), batch(1, 1, states(2..=501))]).await;
+        for (text, found) in [("garcia maria", 1), ("GARCÍA", 1), ("Garcia, Maria", 1), ("Garcia, Vera", 0), ("vera", 10)] {
+            let filter = EventFilter { text: text.into(), limit: 10, ..EventFilter::default() };
+            assert_eq!(store.events(OLGA, filter).await.expect("reads").events.len(), found, "{text}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn alarms_stay_open_until_they_are_acknowledged_or_end() {
     for store in stores().await {
         let alarm = |seq, kind| event(seq, EventClass::Alarm, kind);

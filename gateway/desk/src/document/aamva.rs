@@ -40,8 +40,10 @@ fn read_subfile(issuer: &str, text: &str) -> Result<Document, ReadError> {
         (None, Some(given), None) if fields.contains_key("DCS") => Name::new("", &with_middle(given)),
         _ => None,
     };
-    let is_truncated = ["DDE", "DDF", "DDG"].iter().any(|id| fields.get(id) == Some(&"T"));
-    let name = name.map(|name| name.truncated(is_truncated));
+    // Each part of the name has its own mark. `U`, for unknown, is not taken for truncated: that would accept more names.
+    let marks = [("DDE", ["DCS", "DAB"].as_slice()), ("DDF", ["DAC", "DCT"].as_slice()), ("DDG", ["DAD"].as_slice())];
+    let truncated = marks.into_iter().filter(|(mark, _)| fields.get(mark) == Some(&"T")).filter_map(|(_, ids)| field(ids));
+    let name = name.map(|name| truncated.fold(name, Name::with_truncated));
     let of_issuer = if CANADIAN_ISSUERS.split(' ').any(|known| known == issuer) { "CAN" } else { "USA" };
     let country = field(&["DCG"]).filter(|country| matches!(*country, "USA" | "CAN" | "MEX")).unwrap_or(of_issuer);
     Document::new(kind, country, field(&["DBA"]).and_then(date), field(&["DAQ"]).unwrap_or_default(), name)

@@ -82,6 +82,14 @@ fn a_name_matches_in_every_spelling_and_no_other_name_does() {
         ("KUZNETSOVA", "IULIIA", "Юлия Кузнецова", "Юлия Кузнецов"),
         ("HRYTSENKO", "YURII", "Гриценко Юрій", "Олег Гриценко"),
         ("PAPADOPOULOS", "EVANGELOS", "Ευάγγελος Παπαδόπουλος", "Ευαγγελία Παπαδοπούλου"),
+        ("GIAKOB", "CHRISTOS", "Χρήστος Γιακόμπ", "Χρήστος Γιακόπ"),
+        ("YORDANOVA HRISTOVA", "MARIA", "Мария Йорданова Христова", "Мария Йорданов"),
+        ("CANXXON", "TERESA", "Térèsa Cañon", "Teresa Canon"),
+        ("DARTAGNAN", "MARIE ELISE", "Marie-Elise D’Artagnan;Sir Marie D'Artagnan", "Marie Artagnan"),
+        ("ALRAZY", "ABW BKR MXHMD BN ZKRYA", "ابو بكر محمد بن زكريا الرازي;مُحَمَّد الرازي", "محمود الرازي;الرازي"),
+        ("NEYMXAH", "JMYLXAH", "جميلة نعيمة", "جميل نعيمة"),
+        ("EBBAS", "FXDZXDZXAH", "فضّة عبّاس", "فاطمة عبّاس"),
+        ("ALSFAXH", "EBD ALLXH", "عبد الله السفاح;عبدالله السفاح", "عبد العزيز السفاح"),
         ("LE", "THI HOA", "Lê Thị Hoa", "Thị Hoa"),
         ("SUKARTI", "", "Sukarti", "Dewi Sukarti"),
     ] {
@@ -95,6 +103,7 @@ fn a_name_matches_in_every_spelling_and_no_other_name_does() {
 fn single_names_and_names_that_are_cut_short_match() {
     let passport = |name: &str| format!("P<D<<{name:<<39}{}", &PASSPORT[44..]);
     let card = |name: &str| format!("{}{name:<<30}", &CARD.replace('\n', "")[..60]);
+    let dingo = "Dr. Dingo Potoroo Bennelong Wooloomooloo Warrandyte Warnambool";
     let cut_licence = LICENCE.replace("DDEN", "DDET");
     for (scan, same, other) in [
         (passport("<<HARPREET"), "Harpreet", "Harpreet Singh"),
@@ -104,7 +113,20 @@ fn single_names_and_names_that_are_cut_short_match() {
         (card("BOSCH<<MAXIMIL"), "Maximil Bosch", "Maximiliaan Bosch"),
         (LICENCE.replace("DCSADAMS", "DCSLNU"), "Amanda Jo", "Amanda Adams"),
         (LICENCE.replace("DCSADAMS", "DCSNONE"), "Amanda Jo", "Amanda Adams"),
-        (cut_licence, "Amanda Adamson", "Amanda Adler"),
+        (cut_licence.clone(), "Amanda Adamson", "Amanda Adler"),
+        (cut_licence.clone(), "Amanda Jo Adamson", "Amanda Josephine Adams"),
+        (cut_licence, "Amanda Jo Adams", "Amanda Jo Berg Adams"),
+        (LICENCE.replace("DDGN", "DDGT"), "Amanda Josephine Adams", "Amanda Adamson"),
+        // The examples of Doc 9303, part 4, section 4.2.3.
+        (passport("NILAVADHANANANDA<<CHAYAPA<DEJTHAMRONG<K"), "Nilavadhanananda Chayapa Dejthamrong Krasuang", "Krasuang Nilavadhanananda"),
+        (
+            passport("NILAVADHANANANDA<<ARNPOL<PETCH<CHARONGU"),
+            "Arnpol Petch Charonguang Nilavadhanananda",
+            "Arnpol Somchai Nilavadhanananda",
+        ),
+        (passport("BENNELONG<WOOLOOMOOLOO<WARRANDYTE<W<<DI"), dingo, "Potoroo Bennelong"),
+        (passport("BENNELONG<WOOLOOM<WARRAND<WARNAM<<DINGO"), dingo, "Dingo Potoroo"),
+        (passport("BENNEL<WOOLOO<WARRAN<WARNAM<<DINGO<POTO"), dingo, "Dingo Bennelong Smith"),
         (LICENCE.to_owned(), "アマンダ (Amanda Adams)", "Amanda Adamson"),
     ] {
         let name = read(&scan, TODAY).unwrap().name;

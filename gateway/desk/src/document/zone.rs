@@ -28,7 +28,8 @@ pub fn read(scan: &str, today: Date) -> Result<Document, ReadError> {
     let country = if zone.issuing_country == "D" { "DEU" } else { &zone.issuing_country };
     // A name that fills its field may be cut short. The field ends the first of two lines, or the third.
     let name_end = if text.len() == 90 { text.len() } else { text.len() / 2 };
-    let name = Name::new(&zone.surname, &zone.given_names).map(|name| name.truncated(!text[..name_end].ends_with('<')));
+    let name =
+        Name::new(&zone.surname, &zone.given_names).map(|name| if text[..name_end].ends_with('<') { name } else { name.filling_zone() });
     Document::new(kind, country, expiry(zone.date_of_expiry, today), zone.full_document_number(), name)
 }
 

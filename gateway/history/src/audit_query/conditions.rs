@@ -7,7 +7,7 @@ use crate::related::{Relations, names_site};
 use crate::rows::AuditFilter;
 use crate::trail::{Decoded, quoted};
 use spalla_shared::id::GroupId;
-use spalla_shared::search_text::folded;
+use spalla_shared::names::{RecordText, Search};
 use std::collections::BTreeSet;
 
 /// A person or a device.
@@ -41,8 +41,8 @@ pub struct Conditions<'a> {
     filter: &'a AuditFilter,
     relations: Relations<'a>,
     named: Vec<Named<'a>>,
-    search: Option<String>,
-    terms: Vec<Vec<String>>,
+    search: Option<Search>,
+    terms: Vec<Vec<Search>>,
     /// The numbers of the records of the case.
     pub case: Option<BTreeSet<u64>>,
 }
@@ -52,8 +52,8 @@ impl<'a> Conditions<'a> {
         let mut relations = Relations::new(view, group);
         let case = if filter.case.is_empty() { None } else { Some(relations.case(&filter.case)?) };
         let named = filter.named().map(|(kind, id)| Named::new(kind, id)).collect();
-        let terms = filter.terms.iter().map(|texts| texts.iter().map(|text| folded(text)).collect()).collect();
-        Ok(Self { filter, relations, named, search: filter.search.as_deref().map(folded), terms, case })
+        let terms = filter.terms.iter().map(|texts| texts.iter().map(|text| Search::new(text)).collect()).collect();
+        Ok(Self { filter, relations, named, search: filter.search.as_deref().map(Search::new), terms, case })
     }
 
     pub fn matches(&mut self, record: &Decoded<'_>) -> rusqlite::Result<bool> {
@@ -81,11 +81,12 @@ impl<'a> Conditions<'a> {
         if self.search.is_none() && self.terms.is_empty() {
             return Ok(true);
         }
-        let own = folded(&[&*record.actor, &record.action, &record.subject, record.json].join(" "));
-        if self.search.as_ref().is_some_and(|search| !own.contains(search)) {
+        let parts: [&str; 4] = [&record.actor, &record.action, &record.subject, record.json];
+        let own = RecordText::new(&parts);
+        if self.search.as_ref().is_some_and(|search| !search.finds_in_record(&own)) {
             return Ok(false);
         }
-        let is_in = |texts: &[String], line: &str| texts.iter().any(|text| line.contains(text));
+        let is_in = |texts: &[Search], line: &RecordText| texts.iter().any(|text| text.finds_in_record(line));
         let mut missing = self.terms.iter().filter(|texts| !is_in(texts, &own)).peekable();
         if missing.peek().is_none() {
             return Ok(true);
@@ -94,7 +95,9 @@ impl<'a> Conditions<'a> {
             return Ok(false);
         }
         let Some(question) = self.relations.question(record)? else { return Ok(false) };
-        let asked = folded(&format!("{} {}", question.text.unwrap_or_default(), question.actor));
+        let asked = format!("{} {}", question.text.unwrap_or_default(), question.actor);
+        let asked = [asked.as_str()];
+        let asked = RecordText::new(&asked);
         Ok(missing.all(|texts| is_in(texts, &asked)))
     }
 }

@@ -61,7 +61,7 @@ fn rules(now: i64, erasures: Vec<Erasure>) -> Arc<EntryRules> {
 #[tokio::test(flavor = "multi_thread")]
 async fn pages_have_what_the_filter_matches_whether_it_is_committed_or_not() {
     let (_folder, history) = open();
-    let all: Vec<ClosedEntry> = (1..=40).map(|number| entry(number, if number % 5 == 0 { "Ada 100%" } else { "Ben" })).collect();
+    let all: Vec<ClosedEntry> = (1..=40).map(|number| entry(number, if number % 5 == 0 { "Ada Garcia 100%" } else { "Ben" })).collect();
     for (index, one) in (1..).zip(&all) {
         append(&history, index, one.clone());
         if index == 25 {
@@ -74,6 +74,7 @@ async fn pages_have_what_the_filter_matches_whether_it_is_committed_or_not() {
         (everything(), 40),
         (EntryFilter { only_late: true, ..everything() }, 13),
         (EntryFilter { search_forms: vec!["0%".into(), "p-7".into()], ..everything() }, 9),
+        (EntryFilter { search_forms: vec!["p-7".into()], name: Some("García, Ada".into()), ..everything() }, 9),
         (EntryFilter { sites: periods, ..everything() }, 18),
         (EntryFilter { sites: Vec::new(), ..everything() }, 0),
     ];

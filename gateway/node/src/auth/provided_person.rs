@@ -3,11 +3,11 @@
 
 use spalla_engine::core::permission::{self, Place};
 use spalla_engine::declare::gains::is_approver;
-use spalla_engine::people::guesses::names::full_names_agree;
 use spalla_engine::state::person_names::is_same;
 use spalla_engine::{Rejection, State};
 use spalla_service::single_sign_on::ProvidedIdentity;
 use spalla_shared::id::{PersonId, RoleName};
+use spalla_shared::names::full_names_agree;
 use spalla_shared::verb::Verb;
 
 /// The id of the person, who can be new. Rejected with `forbidden`.

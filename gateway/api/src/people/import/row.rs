@@ -4,9 +4,9 @@ use crate::access::pins::is_pin;
 use crate::lists::{Row, mailbox};
 use crate::people::card_list::{self, Damage, MangledCard};
 use crate::resources::apply::DeclaredPerson;
-use spalla_shared::names::share_a_word;
+use spalla_shared::names::{full_names_agree, in_spoken_order, share_a_word};
 use spalla_shared::resource::{BadgeKind, Person};
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::fmt;
 use std::sync::Arc;
 
@@ -17,8 +17,6 @@ const YES: &str = "yes y true 1 x active enabled employed ja j wahr aktiv";
 const NO: &str = "no n false 0 inactive disabled deactivated suspended left terminated retired nein falsch inaktiv ausgeschieden \
     ausgetreten gesperrt";
 const BLOCKED: &str = "yes y true 1 x ja j wahr blocked disabled suspended inactive gesperrt inaktiv";
-/// What follows a name after a comma, and is no first name.
-const SUFFIXES: &str = "jr sr ii iii iv md phd rn np lpn cna pharmd dds esq mba msc bsc inc llc ltd gmbh";
 const NOT_BLOCKED: &str = "no n false 0 nein falsch active aktiv";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -228,7 +226,8 @@ impl<'a> Reader<'a> {
             person.active = Some(found.ok_or_else(|| RowProblem::BadStatus(cell.into()))?.1 && person.active != Some(false));
         }
         // A new employee with the address of a leaver must not get their cards.
-        if person.active == Some(true) && before.is_some_and(|known| known.active == Some(false) && !names_agree(&known.name, &person.name))
+        if person.active == Some(true)
+            && before.is_some_and(|known| known.active == Some(false) && !full_names_agree(&known.name, &person.name))
         {
             return Err(RowProblem::FormerAddress(person.id));
         }
@@ -248,7 +247,7 @@ impl<'a> Reader<'a> {
         if by_id.is_some_and(|owner| people().all(|one| one.id == owner.id || !logs_in(one))) {
             return Ok(by_id);
         }
-        let mut agreeing = people().filter(|one| names_agree(&one.name, name));
+        let mut agreeing = people().filter(|one| full_names_agree(&one.name, name));
         match agreeing.next() {
             Some(first) if agreeing.all(|one| one.id == first.id) => Ok(Some(first)),
             _ => Err(RowProblem::SharedAddress(lower.clone())),
@@ -267,7 +266,7 @@ impl<'a> Reader<'a> {
     /// A name that has nothing in common means that the number was given again, or that its zeros matter.
     fn find_by_number(&self, number: &str, name: &str) -> Result<Option<&'a DeclaredPerson>, RowProblem> {
         match self.numbered.get(&number_key(number)).map(Vec::as_slice) {
-            Some([only]) if names_agree(&only.name, name) || share_a_word(&only.name, name) => Ok(Some(*only)),
+            Some([only]) if full_names_agree(&only.name, name) || share_a_word(&only.name, name) => Ok(Some(*only)),
             Some([first, ..]) => Err(RowProblem::MaybeKnown(first.id.clone())),
             _ => Ok(None),
         }
@@ -279,7 +278,7 @@ impl<'a> Reader<'a> {
         let address = address.to_lowercase();
         let is_free = |one: &&DeclaredPerson| employee_number(one).is_none() && !self.listed.contains(&one.id.to_lowercase());
         let free: Vec<&'a DeclaredPerson> = self.known.get(&address).into_iter().flatten().copied().filter(is_free).collect();
-        let mut agreeing = free.iter().copied().filter(|one| names_agree(&one.name, name));
+        let mut agreeing = free.iter().copied().filter(|one| full_names_agree(&one.name, name));
         // Several rows have the address of a manager or an agency.
         let is_shared = self.address_counts.get(&address).is_some_and(|count| *count > 1);
         match (agreeing.next(), free.first()) {
@@ -390,30 +389,12 @@ fn is_number(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// `Reyes, Nina` is `Nina Reyes`, and `King, Jr., Sam` is `Sam King, Jr.`.
-fn in_spoken_order(name: &str) -> String {
-    let mut parts = name.split(',').map(str::trim).filter(|part| !part.is_empty());
-    let last = parts.next().unwrap_or_default();
-    let (suffixes, others): (Vec<&str>, Vec<&str>) = parts.partition(|part| is_among(SUFFIXES, &part.replace('.', "")));
-    let [first] = others[..] else { return name.into() };
-    suffixes.into_iter().fold(format!("{first} {last}"), |name, suffix| format!("{name}, {suffix}"))
-}
-
 fn is_among(words: &str, cell: &str) -> bool {
     words.split(' ').any(|word| cell.eq_ignore_ascii_case(word))
 }
 
 fn are_namesakes(one: &DeclaredPerson, other: &DeclaredPerson) -> bool {
-    [one, other].iter().all(|person| person.name.contains(char::is_alphabetic)) && names_agree(&one.name, &other.name)
-}
-
-/// Whether one name has all words of the other.
-pub(super) fn names_agree(one: &str, other: &str) -> bool {
-    let words = |name: &str| -> BTreeSet<String> {
-        name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
-    };
-    let (one, other) = (words(one), words(other));
-    one.is_subset(&other) || other.is_subset(&one)
+    [one, other].iter().all(|person| person.name.contains(char::is_alphabetic)) && full_names_agree(&one.name, &other.name)
 }
 
 /// `lost`, `4711 (old)`, or the `0` that a formula gives for an empty cell.

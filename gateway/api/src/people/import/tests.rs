@@ -53,6 +53,9 @@ fn a_row_is_read_as_it_is_meant_and_changes_only_what_it_states() {
     for (fields, row, key, expected) in [
         ("id|name|first_name", "v|Vogel|Vera", "name", json!("Vera Vogel")),
         ("id|name|first_name", "v|Vera Vogel|Vera", "name", json!("Vera Vogel")),
+        ("id|name|first_name", "v|Garcia, Maria|María", "name", json!("Maria Garcia")),
+        ("id|name|first_name", "v|Martin-Lopez|Martin", "name", json!("Martin Martin-Lopez")),
+        ("id|name|active", "tom|Tóm|yes", "active", json!(true)),
         ("id|name|first_name", "v|Jansen|Jan", "name", json!("Jan Jansen")),
         ("id|name|last_name", "v|Vera|Vogel", "name", json!("Vera Vogel")),
         ("id|first_name|last_name", "v|Na|Null", "name", json!("Na Null")),

@@ -81,9 +81,9 @@ pub fn filter(
     };
     let sites = seen.sites.iter().filter(|own| site.is_none_or(|site| own.as_str() == site)).map(period).collect();
     let mut forms = search_forms(&seen.register, search);
+    let typed = spalla_api::names::Search::new(search);
     // An entry has the id of a person, and people search for the name.
     if !search.is_empty() {
-        let typed = spalla_api::names::Search::new(search);
         for field in seen.register.fields.iter().filter(|field| field.kind == spalla_shared::field::FieldType::Person) {
             let named = mesh.all_people().filter(|person| typed.finds(&person.name));
             forms.extend(named.take(spalla_api::TEXTS_MAX).map(|person| field.search_form(&Value::from(person.id.as_str()))));
@@ -91,7 +91,8 @@ pub fn filter(
     }
     forms.sort();
     forms.dedup();
-    Ok(EntryFilter { register: seen.register.name.to_string(), sites, search_forms: forms, only_late: false })
+    let name = typed.may_be_name().then(|| search.to_owned());
+    Ok(EntryFilter { register: seen.register.name.to_string(), sites, search_forms: forms, name, only_late: false })
 }
 
 /// In all groups of which this gateway has a replica.

@@ -1,16 +1,11 @@
 //! Compares the full names of people.
 
 use crate::state::person_names::is_same;
-use spalla_shared::names::{includes, latin_words, name_key};
+use spalla_shared::names::{full_names_agree, latin_words, name_key};
 use spalla_shared::resource::Person;
 use std::collections::BTreeSet;
 
-/// Whether one has all words of the other, as `Berg, Dr. Kai` and `Kai Berg`.
-pub fn full_names_agree(one: &str, other: &str) -> bool {
-    includes(one, other) || includes(other, one)
-}
-
-/// The same for names that only sound alike. Enough to end access, but not to give it.
+/// As [`full_names_agree`], for names that only sound alike. Enough to end access, but not to give it.
 pub(super) fn full_names_resemble(one: &str, other: &str) -> bool {
     let [one, other] = [one, other].map(|name| BTreeSet::from_iter(latin_words(name)));
     one.is_subset(&other) || other.is_subset(&one)

@@ -2,7 +2,7 @@
 //!
 //! The same full name is not enough, and neither is the card or the address alone: successors get those.
 
-use super::names::{are_namesakes, full_names_agree, full_names_resemble, has_other_name, last_names_agree};
+use super::names::{are_namesakes, full_names_resemble, has_other_name, last_names_agree};
 use crate::core::findings::Occasion;
 use crate::people::badges::lookup;
 use crate::people::doubts::{label, leaver_prefix};
@@ -13,7 +13,7 @@ use crate::state::person_names::is_same;
 use crate::state::provenance::planning::{Doubt, Fact, Finding};
 use crate::state::provenance::{self, Source};
 use spalla_shared::id::PersonId;
-use spalla_shared::names::{name_key, share_a_word};
+use spalla_shared::names::{full_names_agree, name_key, share_a_word};
 use spalla_shared::resource::{BadgeKind, BadgeState, Person};
 use spalla_shared::unicode::Letter;
 use std::collections::BTreeMap;

@@ -1,8 +1,8 @@
 //! Names that only sound alike, wherever a name says who a visitor is.
 
 use super::*;
-use crate::people::guesses::names::full_names_agree;
 use crate::visits::recognition::visits_for;
+use spalla_shared::names::full_names_agree;
 use spalla_shared::semantics::VERSION;
 
 const SOUND_ALIKE: [[&str; 2]; 3] = [["李丽", "李力"], ["Michael Novak", "Michal Novak"], ["Lê Hùng", "Lê Hưng"]];
