@@ -39,6 +39,8 @@ doors:
     refused: [ denied ]
     forced: [ forced door ]
     held: [ door open too long ]
+  ignored_codes:
+    seen-without-moving: [ observed ]
   commands:
     unlock:
       steps:
@@ -210,7 +212,7 @@ streams:
               elif .cursor | contains("deadline=") then {} else { deadline: 10 } end
           keep: >-
             { cursor: (.updates | link), more: (.events | length >= 50), events: [ .events[]
-              | ((.location.type | select(IN("moved", "denied"))) // (.type.name // "unnamed" | ascii_downcase)) as $code
+              | ((.location.type | select(IN("moved", "denied", "observed"))) // (.type.name // "unnamed" | ascii_downcase)) as $code
               | { door: .source.id, $code, id, time: (.time | fromdate),
                   data: { record: (.cardholder.lastName | own_id), user: .cardholder.id, name: .cardholder.name, card: .card.number,
                           direction: (if $code == "moved" and .location.afterLocation.outside then "out" else null end) } } ] }

@@ -30,10 +30,10 @@ doors:
       { id, level: (if .role_id == "group_basic" then .applies_to_id | tostring else .role_id end), from: (.valid_from | time), until: (.valid_until | time) };
     def fitting: . as $new | [ .roles[] | select((.level | IN($new.levels[])) and .from == $new.from and .until == $new.until) ];
     def new_cards: (.cards | map(uid)) - (.held | map(.uid));
-  # A code is the action of the event. Kisi publishes no list of them.
+  # A code is the action of the event. Kisi lists events only by their titles.
   reported_as:
     admitted: [ unlock ]
-    refused: [ unlock-failed ]
+    refused: [ unlock-failed, unlock_failed ]
     forced: [ 'force*' ]
     held: [ 'held*' ]
   ignored_codes:

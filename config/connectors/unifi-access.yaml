@@ -26,12 +26,13 @@ doors:
     def visitor:
       { first_name: .name, last_name: "Spalla-\(.id)", visit_reason: "Others", start_time: .from, end_time: (.until - 1),
         resources: [ .levels[] | { id: ., type: "door_group" } ] };
-  # A code is the result of the event, or REMOTE. Whoever opens a door from afar does not pass it.
+  # A code is the result of the event, or REMOTE. Whoever opens a door from afar, or for a caller at the doorbell, does not pass it.
   reported_as:
     admitted: [ ACCESS ]
     refused: [ BLOCKED ]
   ignored_codes:
     openings-without-a-person: [ REMOTE ]
+    neither-granted-nor-denied: [ INCOMPLETE ]
   commands:
     unlock:
       steps: [ { request: { method: PUT, path: '/doors/{door}/unlock', body: '{}' }, keep: &done 'data | {}' } ]
@@ -192,7 +193,7 @@ streams:
           searches: true
           keep: >-
             data | { more: (.hits | length >= 25), events: [ .hits[]?._source
-              | (if .authentication.credential_provider // "" | startswith("REMOTE") then "REMOTE" else .event.result // "unnamed" end) as $code
+              | (if .authentication.credential_provider // "" | (startswith("REMOTE") or . == "CALL") then "REMOTE" else .event.result // "unnamed" end) as $code
               | ({ ACCESS: "admitted", BLOCKED: "refused" }[$code] // $code) as $kind
               | ((.actor.id | select(length > 0)) // (.authentication | select(.credential_provider == "NFC") | .issuer) // "") as $who
               | { door: first(.target[]? | select(.type == "door") | .id), $code, id: "\(.event.published) \($kind) \($who)",
@@ -218,9 +219,15 @@ streams:
                         authentication: { credential_provider: NFC, issuer: 04A1B2C3 }
                         event: { published: 1767225600000, result: BLOCKED }
                         target: [ { type: door, id: d1 } ]
+                    - _source:
+                        actor: { id: '' }
+                        authentication: { credential_provider: CALL }
+                        event: { published: 1767225600000, result: ACCESS }
+                        target: [ { type: door, id: d1 } ]
           output:
             more: false
             cursor: null
             events:
               - { door: d1, code: ACCESS, id: 1767225600000 admitted v1, time: 1767225600, data: { direction: out, record: '901', user: v1, name: Ada Berg Spalla-901 } }
               - { door: d1, code: BLOCKED, id: 1767225600000 refused 04A1B2C3, time: 1767225600, data: { direction: null } }
+              - { door: d1, code: REMOTE, id: '1767225600000 REMOTE ', time: 1767225600, data: { direction: null } }

@@ -20,9 +20,9 @@ fn catalogues() -> BTreeMap<&'static str, Vec<(String, &'static str)>> {
     all
 }
 
-/// `5/3..5` is `5/3`, `5/4` and `5/5`. `_` is a blank.
+/// `5/3..5` is `5/3`, `5/4` and `5/5`. `_` is a blank, and `\_` an underscore.
 fn expand(word: &str) -> Vec<String> {
-    let Some((first, last)) = word.split_once("..") else { return vec![word.replace('_', " ")] };
+    let Some((first, last)) = word.split_once("..") else { return vec![word.replace('_', " ").replace("\\ ", "_")] };
     let beginning = first.trim_end_matches(|letter: char| letter.is_ascii_digit());
     let (first, last): (u32, u32) = (first[beginning.len()..].parse().unwrap(), last.parse().unwrap());
     (first..=last).map(|number| format!("{beginning}{number}")).collect()
