@@ -353,7 +353,7 @@ async fn execute_request(context: &ExecutorContext, effect: &Effect, request: &R
             };
             // Signed again when it is sent: the token must not enter the log.
             match credential_token::sign(&content, &context.options.writer.signing_key.current()) {
-                Ok(_) => match Box::pin(short_codes::draw(context, credential, kind)).await {
+                Ok(_) => match Box::pin(short_codes::draw(context, credential, kind, claims)).await {
                     Ok(code) => {
                         let fields = [
                             ("credentialId", Value::from(credential.as_str())),

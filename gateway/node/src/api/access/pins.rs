@@ -4,7 +4,7 @@ use super::badges::{change, refusal, require_person};
 use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::declare::change_control::{self, Reason};
-use crate::mesh::secrets::badge_key::{Secret, new_seed};
+use crate::mesh::secrets::badge_key::{ALONE_PIN_LEN_MIN, Secret, new_seed};
 use spalla_api::access::badges::{BadgeChange, SetPin};
 use spalla_api::access::pins::{
     ChooseOwnPin, ExistingPin, OwnPin, PIN_LEN, ShowOwnPin, TAKEN_OVER_MAX, TakeOverPins, TakenOverPins, is_pin,
@@ -15,9 +15,6 @@ use spalla_engine::people::badges::lookup;
 use spalla_shared::resource::{Badge, BadgeKind, BadgeState, Person, Resource};
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeSet;
-
-/// Without a card, a guess is tried against the PINs of all people at once.
-const ALONE_PIN_LEN_MIN: usize = 6;
 
 pub fn routes() -> Routes {
     Routes::default().serve(set).serve(show_own).serve(choose_own).serve(take_over)

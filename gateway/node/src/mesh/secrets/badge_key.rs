@@ -24,6 +24,9 @@ const PINS: Range<u64> = 10_000_000..100_000_000;
 /// What a system can ask for instead. The seed of such a PIN begins with that number and a colon.
 pub const PIN_DIGITS: std::ops::RangeInclusive<u32> = 4..=12;
 
+/// Without a card, a guess is tried against all PINs at once.
+pub const ALONE_PIN_LEN_MIN: usize = 6;
+
 /// Time between two looks at the flows of the sites.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
