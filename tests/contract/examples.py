@@ -17,7 +17,7 @@ SCENARIO = "{ scenario: It ends, given: { resources: [ . ] }, when: [ { start: {
 
 def use_gateway(session, folder, control_plane_url):
     declare(session.call, folder, control_plane_url)
-    for part in [use_people, use_devices, use_flows, use_visits, use_emergency, use_records]:
+    for part in [use_people, use_access, use_devices, use_flows, use_visits, use_emergency, use_records]:
         part(session.call)
 
 
@@ -82,6 +82,25 @@ def use_people(call):
     call("removeToken", name="old")
     call("createToken", {"name": "cloud", "allows": ["view", "people", "lockdown"]})
     call("explainPermission", person=ANNA, verb="view", site="hq")
+
+
+def use_access(call):
+    call("applyResources", "{ kind: access-group, name: archivists }")
+    call("previewGroupMembers", {"add": [ANNA]}, name="archivists")
+    call("showDoorHistory", site="hq", name="turnstile-1")
+    call("exportDoorHistory", site="hq", name="turnstile-1", format="csv")
+    call("readDoorSheet", "Name,Profile\nSide door,room-lock\n")
+    call("readHolidayList", "Date,Name\n2030-01-01,New Year\n")
+    call("savePeopleList", {"columns": {"Mail": "id", "Remark": ""}, "statuses": {"employed": True}})
+    call("importWatchList", "Name,Reason\nIvy Imported,Banned\n", dry_run="true")
+    call("takeOverPins", {"pins": [{"person": "sam@example.com", "pin": "274913"}]})
+    sam = log_in(call, "sam@example.com")
+    call("showOwnPin", login=sam)
+    call("chooseOwnPin", {"pin": "830571"}, login=sam)
+    card = call("addSpareCard", {"card": "90417"})["id"]
+    call("lendSpareCard", {"person": "sam@example.com", "hours": 8}, id=card)
+    call("listSpareCards")
+    call("takeBackSpareCard", id=card)
 
 
 def use_devices(call):
