@@ -78,6 +78,10 @@ pub trait Hooks: Send + Sync + 'static {
     /// `connection_id` is higher for every new connection to this broker.
     async fn client_connected(&self, principal: &Principal, connection_id: u64);
     async fn client_disconnected(&self, principal: &Principal, connection_id: u64);
+    /// Whether the client reports on many devices in one message, and so gets [`crate::limits::Limits::list_packet_size`].
+    fn sends_lists(&self, _principal: &Principal) -> bool {
+        false
+    }
     /// For logs and the audit trail only. Must not block.
     fn access_denied(&self, _denied: AccessDenied<'_>) {}
 }

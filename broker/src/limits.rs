@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+const PACKET_SIZE_MAX: u32 = 16 * 1024 * 1024;
+
 /// All limits of a broker. `clamped` brings each into its allowed range.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Limits {
@@ -101,6 +103,12 @@ impl Default for Limits {
 }
 
 impl Limits {
+    /// Largest accepted packet of a client that sends lists: 4 MiB by default. Zigbee2MQTT describes all its devices in one message, with
+    /// several KiB for each, and sends it again after each login.
+    pub fn list_packet_size(&self) -> u32 {
+        self.packet_size.saturating_mul(16).min(PACKET_SIZE_MAX)
+    }
+
     /// Brings every limit into its allowed range.
     #[must_use]
     pub fn clamped(self) -> Self {
@@ -111,7 +119,7 @@ impl Limits {
             connections_per_principal: self.connections_per_principal.clamp(1, 65_536),
             sessions: self.sessions.clamp(1, 131_072),
             sessions_per_principal: self.sessions_per_principal.clamp(1, 131_072),
-            packet_size: self.packet_size.clamp(1024, 16 * 1024 * 1024),
+            packet_size: self.packet_size.clamp(1024, PACKET_SIZE_MAX),
             in_flight: self.in_flight.clamp(1, 1024),
             subscriptions: self.subscriptions.clamp(1, 10_000),
             publish_rate: self.publish_rate.min(1_000_000),

@@ -15,7 +15,8 @@ pub(crate) enum Incoming {
     Ack {
         kind: AckKind,
         packet_id: u16,
-        failed: bool,
+        /// The reason code. From 0x80 on, it is a failure.
+        code: u8,
     },
     Subscribe {
         packet_id: u16,

@@ -99,20 +99,20 @@ impl Decoder {
         let incoming = match (raw.packet_type(), version) {
             (1, _) => return Err(DecodeError::Close(CloseReason::Protocol("a second CONNECT"))),
             (3, _) => publish(raw, version)?,
-            (4, Version::V4) => ack(AckKind::PubAck, parse_exact(raw, v3_1_1::Puback::parse)?.packet_id(), false),
-            (5, Version::V4) => ack(AckKind::PubRec, parse_exact(raw, v3_1_1::Pubrec::parse)?.packet_id(), false),
-            (6, Version::V4) => ack(AckKind::PubRel, parse_exact(raw, v3_1_1::Pubrel::parse)?.packet_id(), false),
-            (7, Version::V4) => ack(AckKind::PubComp, parse_exact(raw, v3_1_1::Pubcomp::parse)?.packet_id(), false),
+            (4, Version::V4) => ack(AckKind::PubAck, parse_exact(raw, v3_1_1::Puback::parse)?.packet_id(), 0),
+            (5, Version::V4) => ack(AckKind::PubRec, parse_exact(raw, v3_1_1::Pubrec::parse)?.packet_id(), 0),
+            (6, Version::V4) => ack(AckKind::PubRel, parse_exact(raw, v3_1_1::Pubrel::parse)?.packet_id(), 0),
+            (7, Version::V4) => ack(AckKind::PubComp, parse_exact(raw, v3_1_1::Pubcomp::parse)?.packet_id(), 0),
             (4, Version::V5) => {
                 let packet = parse_exact(raw, v5_0::Puback::parse)?;
-                ack(AckKind::PubAck, packet.packet_id(), packet.reason_code().is_some_and(|code| code as u8 >= 0x80))
+                ack(AckKind::PubAck, packet.packet_id(), packet.reason_code().map_or(0, |code| code as u8))
             }
             (5, Version::V5) => {
                 let packet = parse_exact(raw, v5_0::Pubrec::parse)?;
-                ack(AckKind::PubRec, packet.packet_id(), packet.reason_code().is_some_and(|code| code as u8 >= 0x80))
+                ack(AckKind::PubRec, packet.packet_id(), packet.reason_code().map_or(0, |code| code as u8))
             }
-            (6, Version::V5) => ack(AckKind::PubRel, parse_exact(raw, v5_0::Pubrel::parse)?.packet_id(), false),
-            (7, Version::V5) => ack(AckKind::PubComp, parse_exact(raw, v5_0::Pubcomp::parse)?.packet_id(), false),
+            (6, Version::V5) => ack(AckKind::PubRel, parse_exact(raw, v5_0::Pubrel::parse)?.packet_id(), 0),
+            (7, Version::V5) => ack(AckKind::PubComp, parse_exact(raw, v5_0::Pubcomp::parse)?.packet_id(), 0),
             (8, Version::V4) => {
                 let packet = parse_exact(raw, v3_1_1::Subscribe::parse)?;
                 // The library parses v5 options from bits that are reserved in v3.1.1.
@@ -220,8 +220,8 @@ fn to_decode_error(error: &MqttError) -> DecodeError {
     }
 }
 
-fn ack(kind: AckKind, packet_id: u16, failed: bool) -> Incoming {
-    Incoming::Ack { kind, packet_id, failed }
+fn ack(kind: AckKind, packet_id: u16, code: u8) -> Incoming {
+    Incoming::Ack { kind, packet_id, code }
 }
 
 fn qos(qos: core::Qos) -> Qos {

@@ -82,7 +82,6 @@ where
             let version = connect.version;
             match handshake::accept_connect(core, peer, connect).await {
                 Ok(client) => {
-                    decoder.set_packet_size_max(core.limits.packet_size);
                     if data.is_empty() {
                         data = BytesMut::new();
                     }
@@ -103,11 +102,13 @@ where
     None
 }
 
-async fn run<S>(core: Arc<Core>, mut stream: S, peer: PeerInfo, decoder: Decoder, data: BytesMut, client: AcceptedClient)
+async fn run<S>(core: Arc<Core>, mut stream: S, peer: PeerInfo, mut decoder: Decoder, data: BytesMut, client: AcceptedClient)
 where
     S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
     let AcceptedClient { principal, connect, assigned_client_id, session_expiry_s, keep_alive_s, place: _place } = client;
+    let packet_size_max = if core.hooks.sends_lists(&principal) { core.limits.list_packet_size() } else { core.limits.packet_size };
+    decoder.set_packet_size_max(packet_size_max);
     let (close, closed) = watch::channel(None);
     let new_handle = |id| ConnectionHandle {
         id,
@@ -146,7 +147,7 @@ where
         assigned_client_id: assigned_client_id.as_deref(),
         session_expiry_s: (session_expiry_s != connect.session_expiry_s).then_some(session_expiry_s),
         receive_max: core.limits.in_flight,
-        packet_size_max: core.limits.packet_size,
+        packet_size_max,
         alias_max: core.limits.topic_aliases,
         keep_alive_s: (keep_alive_s != connect.keep_alive_s).then_some(keep_alive_s),
     };

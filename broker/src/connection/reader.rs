@@ -129,7 +129,7 @@ impl<'a> Reader<'a> {
                 self.rate_limiter.wait().await;
                 return self.publish(message, packet_id).await;
             }
-            Incoming::Ack { kind, packet_id, failed } => self.session.handle_ack(kind, packet_id, failed),
+            Incoming::Ack { kind, packet_id, code } => self.session.handle_ack(kind, packet_id, code),
             Incoming::Subscribe { packet_id, filters } => {
                 if filters.iter().any(|(filter, options)| options.no_local && topics::is_shared_filter(filter)) {
                     return Err(CloseReason::Protocol("the No Local option is not allowed for shared subscriptions"));

@@ -102,7 +102,7 @@ pub enum DeliverError {
     /// The command was not sent.
     #[error("the command expired before it could be sent")]
     Expired,
-    /// The command was not sent: the client does not acknowledge earlier ones.
+    /// The command was not taken: the client does not acknowledge earlier ones, or has answered "quota exceeded".
     #[error("the device's send queue is full")]
     QueueFull,
     /// The connection closed. Whether the command arrived is unknown.
@@ -272,6 +272,7 @@ impl Broker {
                         Ok(Ok(DeliveryOutcome::Delivered)) => Ok(()),
                         Ok(Ok(DeliveryOutcome::Expired)) => Err(DeliverError::Expired),
                         Ok(Ok(DeliveryOutcome::Rejected)) => Err(DeliverError::Rejected),
+                        Ok(Ok(DeliveryOutcome::QuotaExceeded)) => Err(DeliverError::QueueFull),
                         Ok(Err(_)) => Err(DeliverError::Closed),
                         Err(_) if session.cancel_direct(&message) => Err(DeliverError::Expired),
                         Err(_) => Err(DeliverError::Unacknowledged),

@@ -182,7 +182,8 @@ impl Session {
     }
 
     /// Handles the client's acknowledgement of a packet that was sent to it.
-    pub fn handle_ack(self: &Arc<Self>, kind: AckKind, packet_id: u16, failed: bool) {
+    pub fn handle_ack(self: &Arc<Self>, kind: AckKind, packet_id: u16, code: u8) {
+        let failed = code >= 0x80;
         let mut state = self.state.lock();
         match kind {
             AckKind::PubAck | AckKind::PubComp => {
@@ -193,7 +194,12 @@ impl Session {
                 {
                     self.delete_stored(&sent.queued);
                     if let Some(outcome_tx) = sent.outcome_tx {
-                        outcome_tx.send(if failed { DeliveryOutcome::Rejected } else { DeliveryOutcome::Delivered }).ok();
+                        let outcome = match code {
+                            0x97 => DeliveryOutcome::QuotaExceeded,
+                            _ if failed => DeliveryOutcome::Rejected,
+                            _ => DeliveryOutcome::Delivered,
+                        };
+                        outcome_tx.send(outcome).ok();
                     }
                 }
             }

@@ -99,6 +99,8 @@ pub(crate) enum DeliveryOutcome {
     Expired,
     /// The client returned an error, or the message exceeds its maximum packet size.
     Rejected,
+    /// The client has not taken the message, because it gets too many.
+    QuotaExceeded,
 }
 
 pub(crate) struct InFlight {

@@ -79,7 +79,12 @@ impl Codec {
 
     /// Whether the convention decodes messages on this topic.
     pub fn reads(&self, topic: &str) -> bool {
-        self.filters.iter().any(|filter| filter_matches(filter, topic))
+        self.filter_of(topic).is_some()
+    }
+
+    /// The first filter by which the convention reads this topic.
+    pub fn filter_of(&self, topic: &str) -> Option<&str> {
+        self.filters.iter().map(String::as_str).find(|filter| filter_matches(filter, topic))
     }
 
     /// Whether a message on this topic can contain the event `name`.

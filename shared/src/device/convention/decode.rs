@@ -11,7 +11,7 @@ use crate::time_zone::DeviceClock;
 use crate::topic::filter_matches;
 use crate::value::Value;
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 /// Maximum length of the id of an event or ack in bytes.
 const ID_LEN_MAX: usize = 128;
@@ -88,18 +88,29 @@ impl Codec {
         self.decode_at(message, templates, &DeviceClock::utc())
     }
 
-    /// Decodes a message. Times without an offset are those of `clock`. All expressions share one budget.
+    /// Decodes a message. Times without an offset are those of `clock`. All expressions but `propose` share one budget.
     pub fn decode_at(&self, message: &RawMessage, templates: &dyn TemplateRenderer, clock: &DeviceClock) -> Decoded {
+        self.decode_shared(message, &OnceLock::new(), templates, clock)
+    }
+
+    /// For a message that several devices read: the first one leaves the payload in `parsed`. A list of devices can have megabytes.
+    pub fn decode_shared<'a>(
+        &self,
+        message: &RawMessage<'a>,
+        parsed: &OnceLock<Result<Payload<'a>, String>>,
+        templates: &dyn TemplateRenderer,
+        clock: &DeviceClock,
+    ) -> Decoded {
         let mut decoded = Decoded::default();
         let mut matching =
             self.compiled.entries.iter().zip(&self.filters).filter(|(_, filter)| filter_matches(filter, message.topic)).peekable();
         if matching.peek().is_none() {
             return decoded;
         }
-        let payload = match parse_payload(message.payload) {
+        let payload = match parsed.get_or_init(|| parse_payload(message.payload)) {
             Ok(payload) => payload,
             Err(error) => {
-                decoded.errors.push(error);
+                decoded.errors.push(error.clone());
                 return decoded;
             }
         };
@@ -116,7 +127,7 @@ impl Codec {
         for (entry, _) in matching {
             decoder.payload = match &entry.template {
                 None => payload.value.clone(),
-                Some(template) => match evaluate(templates, template, &payload) {
+                Some(template) => match evaluate(templates, template, payload) {
                     Ok(Some(value)) => value,
                     Ok(None) => continue,
                     Err(error) => {
@@ -276,10 +287,12 @@ impl Decoder<'_> {
         }
     }
 
-    fn proposals(&mut self, propose: &Expression, own_login: bool) -> Result<Vec<DeviceMessage>, String> {
-        let all = propose.eval_all(&self.payload, self.variables, &mut self.budget).map_err(|error| error.to_string())?;
+    fn proposals(&self, propose: &Expression, own_login: bool) -> Result<Vec<DeviceMessage>, String> {
+        // Each device of a list takes hundreds of steps.
+        let all = propose.eval_large(&self.payload, self.variables, Budget::per_entry(), PROPOSALS_MAX + 1);
+        let all = all.map_err(|error| error.to_string())?;
         if all.len() > PROPOSALS_MAX {
-            return Err(format!("the message proposes {} devices, more than the limit of {PROPOSALS_MAX}", all.len()));
+            return Err(format!("the message proposes more devices than the limit of {PROPOSALS_MAX}"));
         }
         all.iter().filter(|value| !value.is_null()).map(|value| proposal(value, own_login).map(DeviceMessage::Proposal)).collect()
     }

@@ -20,7 +20,7 @@ use spalla_shared::id::DeviceId;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 /// The announcement, as one part of a device's availability: a withdrawn announcement makes the device unavailable. Numbered after
@@ -41,6 +41,22 @@ pub(super) struct LoginCodecs {
 impl LoginCodecs {
     fn iter(&self) -> impl Iterator<Item = &Arc<Codec>> {
         std::iter::once(&self.own).chain(self.bridged.iter())
+    }
+
+    pub fn is_bridge(&self) -> bool {
+        self.own.is_bridge()
+    }
+
+    /// The device and the code for a message from which no profile has read anything. The code has nothing of the payload, and no level of
+    /// the topic that a profile reads by a wildcard: either can be a card or a name.
+    fn code_of(&self, topic: &str) -> (&DeviceId, String) {
+        let mut readers = self.iter().filter_map(|codec| Some((codec.id(), codec.filter_of(topic)?)));
+        let Some((first, filter)) = readers.next() else {
+            return (self.bridged.iter().find(|codec| codec.may_publish(topic)).unwrap_or(&self.own).id(), topic.to_owned());
+        };
+        // A meaning at one of several devices would also apply to the messages about the others.
+        let device = if readers.next().is_some() { self.own.id() } else { first };
+        (device, format!("{filter}#unknown-payload"))
     }
 
     pub fn may_publish(&self, topic: &str) -> bool {
@@ -83,17 +99,19 @@ impl MqttDriver {
     ) -> Verdict {
         let raw = RawMessage { topic: &message.topic, payload: &message.payload, retained: message.retain };
         let mut verdict = HANDLED;
-        let mut is_recognised = self.handle_announcement(codecs, message, watched.as_deref_mut());
+        let mut has_meaning = self.handle_announcement(codecs, message, watched.as_deref_mut());
+        let mut has_problem = false;
+        let parsed = OnceLock::new();
         for codec in codecs.iter() {
             if codec.id() == codecs.own.id() || codec.reads(&message.topic) {
                 self.gateway.record(codec.id(), &|| sample(&raw));
             }
-            let decoded = codec.decode_at(&raw, &Jinja, &self.gateway.clock_of(codec.id(), message.reception.at));
+            let decoded = codec.decode_shared(&raw, &parsed, &Jinja, &self.gateway.clock_of(codec.id(), message.reception.at));
             // A problem can quote the message, which can contain a PIN or a token.
             let is_secret = !decoded.errors.is_empty() && codec.reads_event(&message.topic, PRESENTED);
             for problem in decoded.errors {
                 let problem = if is_secret { SECRET_PROBLEM.to_owned() } else { problem.to_string() };
-                is_recognised = true;
+                has_problem = true;
                 self.counters.undecodable.inc();
                 tracing::debug!(device = %codec.id(), topic = %message.topic, %problem, "cannot decode device message");
                 if let Some(watched) = watched.as_deref_mut() {
@@ -101,7 +119,7 @@ impl MqttDriver {
                 }
             }
             for decoded in decoded.messages {
-                is_recognised = true;
+                has_meaning = true;
                 if let Some(watched) = watched.as_deref_mut() {
                     note_decoded(watched, codec.id(), &decoded);
                 }
@@ -112,19 +130,18 @@ impl MqttDriver {
                 }
             }
         }
-        if !is_recognised {
-            self.counters.messages_unmatched.inc();
-            if !codecs.iter().any(|codec| codec.reads(&message.topic)) {
-                return super::verdict_of(self.handle_unread_topic(codecs, message).await);
-            }
+        if has_meaning {
+            return verdict;
         }
-        verdict
+        if !has_problem {
+            self.counters.messages_unmatched.inc();
+        }
+        super::verdict_of(self.handle_unknown_message(codecs, message).await)
     }
 
-    /// A topic that no profile reads is a code of the device that may publish to it. Its payload is not looked at.
-    async fn handle_unread_topic(&self, codecs: &LoginCodecs, message: &ReceivedMessage<'_>) -> Answer {
-        let device = codecs.bridged.iter().find(|codec| codec.may_publish(&message.topic)).unwrap_or(&codecs.own).id();
-        let meaning = self.gateway.interpret(device, Code::unknown(&message.topic));
+    async fn handle_unknown_message(&self, codecs: &LoginCodecs, message: &ReceivedMessage<'_>) -> Answer {
+        let (device, code) = codecs.code_of(&message.topic);
+        let meaning = self.gateway.interpret(device, Code::unknown(&code));
         let Some(name) = meaning.names.first() else { return Answer::Accepted };
         if message.retain {
             self.counters.events_retained.inc();

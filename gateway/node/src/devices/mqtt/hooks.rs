@@ -61,6 +61,10 @@ impl Hooks for MqttDriver {
         self.handle_message(principal, &ReceivedMessage { message, reception }).await
     }
 
+    fn sends_lists(&self, principal: &Principal) -> bool {
+        device_of(principal).and_then(|device| self.login_codecs(&device)).is_some_and(|codecs| codecs.is_bridge())
+    }
+
     async fn client_connected(&self, principal: &Principal, connection_id: u64) {
         self.logins.connected(principal, connection_id);
         if let Some(device) = device_of(principal) {

@@ -1,6 +1,8 @@
 //! Tests the logins, topics and connections of the driver.
 
+mod bridges;
 pub mod support;
+mod troubles;
 
 use crate::auth::credential_token;
 use crate::devices::telemetry::Quality;
