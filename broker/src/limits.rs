@@ -103,8 +103,8 @@ impl Default for Limits {
 }
 
 impl Limits {
-    /// Largest accepted packet of a client that sends lists: 4 MiB by default. Zigbee2MQTT describes all its devices in one message, with
-    /// several KiB for each, and sends it again after each login.
+    /// Largest accepted packet of a client that sends lists: 4 MiB by default. Zigbee2MQTT describes all its devices in one message,
+    /// and sends it again after each login.
     pub fn list_packet_size(&self) -> u32 {
         self.packet_size.saturating_mul(16).min(PACKET_SIZE_MAX)
     }
