@@ -26,8 +26,15 @@ async fn list(client: Client, Path(site): Path<String>, Query(query): Query<Page
     client.page("pages/muster_reports.html", json!({ "site": site, "reports": reports, "next": next })).await
 }
 
+/// The API has the id beside each name. People need it only where they share one.
+async fn read(client: &Client, site: &str, number: u64) -> Result<RollCallReport, PageError> {
+    let mut report = client.call(ShowRollCallReport { site: site.into(), number }).await?.data;
+    spalla_api::names::tell_apart(report.people.iter_mut().map(|person| (&mut person.name, person.id.as_str())));
+    Ok(report)
+}
+
 async fn show(client: Client, Path((site, number)): Path<(String, u64)>) -> Result<Response, PageError> {
-    let report = client.call(ShowRollCallReport { site: site.clone(), number }).await?.data;
+    let report = read(&client, &site, number).await?;
     let minutes = report.summary.finished_at.0.since(report.summary.started_at.0).div_ceil(60_000);
     let values =
         json!({ "site": site, "minutes": minutes, "curve": safe_over_time(&report, &client.zone(Some(&site)).await?), "report": report });
@@ -45,7 +52,7 @@ fn safe_over_time(report: &RollCallReport, zone: &str) -> Vec<serde_json::Value>
 }
 
 async fn download(client: Client, Path((site, number)): Path<(String, u64)>) -> Result<Response, PageError> {
-    let report = client.call(ShowRollCallReport { site: site.clone(), number }).await?.data;
+    let report = read(&client, &site, number).await?;
     let (zone, word) = (client.zone(Some(&site)).await?, |key: &str| text(&client.language, key, &[]));
     let row = |ReportedPerson { name, company, mark, .. }: ReportedPerson| {
         let state = word(&format!("muster-{}", mark.as_ref().map_or("open", |mark| &mark.state)));

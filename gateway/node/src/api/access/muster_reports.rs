@@ -4,7 +4,6 @@ use super::muster::mark_author;
 use crate::api::{App, Routes, pagination};
 use spalla_api::access::muster::{MusterMark, MusterTotals};
 use spalla_api::access::muster_reports::{ListRollCallReports, ReportedPerson, RollCallReport, RollCallSummary, ShowRollCallReport};
-use spalla_api::names::tell_apart;
 use spalla_api::search_text::folded;
 use spalla_api::{ApiError, Data, Page};
 use spalla_history::{AuditFilter, AuditRow, HistoryError, PAGE_LEN_MAX};
@@ -124,7 +123,6 @@ fn people(app: &App, site: &str, marks: BTreeMap<String, Option<AuditRow>>) -> V
         ReportedPerson { id, name, company, is_visitor: visitor.is_some(), mark }
     };
     let mut people: Vec<ReportedPerson> = marks.into_iter().map(person).collect();
-    tell_apart(people.iter_mut().map(|person| (&mut person.name, person.id.as_str())));
     people.sort_by_cached_key(|person| (person.mark.as_ref().is_some_and(|mark| mark.state == "safe"), folded(&person.name)));
     people
 }
