@@ -157,7 +157,9 @@ fn campus_with_long_opening() -> Campus {
 
 #[test]
 fn after_a_long_opening_the_time_until_the_alarm_held_runs_from_its_end() {
-    for (card, due_ms) in [(ANNA, 31_000), (BEN, 40_000)] {
+    // It includes the time that the command may take to reach the door.
+    let long_ms = campus_with_long_opening().mesh.state.profile("slow").unwrap().command("unlock-long").unwrap().opening_ms().unwrap();
+    for (card, due_ms) in [(ANNA, 31_000), (BEN, long_ms + 30_000)] {
         let mut campus = campus_with_long_opening();
         let has_alarm = |campus: &Campus| {
             campus.sites[HQ].records.iter().any(|record| matches!(record, RecordBody::Audit(record) if &*record.action == "door.held"))
