@@ -91,7 +91,7 @@ test("a dismissal in the HRMS ends every access, and the person's page shows whi
   assert.equal((await provide({ active: true })).active, false);
   await staff.import(["Work Email,Status", `${DANA},Active`]);
   const openings = company.openings;
-  for (const site of SITES) await staff.show(`${site}/entrance`, "7001", /Refused: Dana Dunn · 7001\s+The person has left/);
+  for (const site of SITES) await staff.show(`${site}/entrance`, "7001", /Refused: Dana Dunn · 7001\s+The person is deactivated/);
   assert.deepEqual(company.openings, openings);
 });
 

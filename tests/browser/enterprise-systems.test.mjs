@@ -220,7 +220,7 @@ test("a dismissal in the HRMS ends access in both systems, and the person's page
   const opened = reader.pulses;
   await reader.card(123, 4567);
   await page.open("/doors/tower/side");
-  await page.shows("The person has left");
+  await page.shows("The person is deactivated");
   assert.equal(reader.pulses, opened);
 });
 

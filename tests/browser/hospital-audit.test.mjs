@@ -100,7 +100,7 @@ test("the auditor sees who entered, who could have, and who changed that, also a
   assert.match(await aldo.innerText("#known-since"), /on record since \d{4}-.* is not known/);
   assert.match((await rows("entered")).join("\n"), /Admitted: Agnes Agency/);
   const [agnes, nora, ...others] = await rows("could-enter");
-  assert.match(agnes, /^Agnes Agency has left since .*Rule “Drugs”/);
+  assert.match(agnes, /^Agnes Agency deactivated since .*Rule “Drugs”/);
   // The PIN interrupted her access.
   assert.match(nora, /^Nora Diaz \S+ – \S+, \S+ – \S+ Rule/);
   assert.deepEqual(others, []);
@@ -111,7 +111,7 @@ test("the auditor sees who entered, who could have, and who changed that, also a
 
   const [download] = await Promise.all([aldo.waitForEvent("download"), aldo.follow("CSV")]);
   const file = readFileSync(await download.path(), "utf8");
-  assert.match(file, /could enter.*Agnes Agency.*has left since/);
+  assert.match(file, /could enter.*Agnes Agency.*deactivated since/);
   assert.match(file, /change.*Phil Okafor.*access-group\.left/);
 
   await openHistory(WARD);

@@ -110,7 +110,7 @@ test("a lost card and the card of a leaver open nothing in either building, and 
   await page.waitForURL(/done=/);
   for (const [door, guard] of [[SERVERS, gail], [PUNE, sana]]) {
     await staff.show(door, "7001", /Refused: Ivy Stone\s+The card was reported lost/, guard);
-    await staff.show(door, "7002", /Refused: Imran Shah\s+The person has left/, guard);
+    await staff.show(door, "7002", /Refused: Imran Shah\s+The person is deactivated/, guard);
     await staff.opens(door, "7101", "Ivy Stone", guard);
   }
 });

@@ -1,7 +1,7 @@
 //! What the lists of people and of visits have in common: their cells, what was not read, and how people write names and addresses.
 
 use serde::{Deserialize, Serialize};
-use spalla_shared::names::includes;
+use spalla_shared::names::{full_name, includes};
 use std::collections::BTreeMap;
 use std::fmt;
 use utoipa::ToSchema;
@@ -73,6 +73,7 @@ pub enum ListRemarkKind {
     OverruledSystem,
     SimilarDepartments,
     MissingColumns,
+    KeptLastDays,
 }
 
 impl ListRemarkKind {
@@ -110,6 +111,7 @@ impl fmt::Display for ListRemark {
             ListRemarkKind::OverruledSystem => "people of another system who get another department, until that system sets it again",
             ListRemarkKind::SimilarDepartments => "departments that access rules treat as different; use one spelling",
             ListRemarkKind::MissingColumns => "columns of the saved mapping that the list lacks, so their fields stay as they are",
+            ListRemarkKind::KeptLastDays => "people who keep their last day, although their row has none; write `unlimited` to remove it",
             ListRemarkKind::OwnRow => "your own roles and status stay as they are",
             ListRemarkKind::StillDeactivated => {
                 "in the list without a status or ended by a last day or another source, and still deactivated"
@@ -169,9 +171,9 @@ impl<'s> Row<'s> {
         // `Martin-Lopez` next to `Martin` is a last name.
         let has = |name: &str, part: &str| name.contains([' ', ',']) && includes(name, part) && !includes(part, name);
         match ["name", "first_name", "last_name"].map(|field| self.line(field)) {
-            [Some(name), Some(first), None] if !has(&name, &first) => Some(format!("{first} {name}")),
-            [Some(name), None, Some(last)] if !has(&name, &last) => Some(format!("{name} {last}")),
-            [None, Some(first), Some(last)] => Some(format!("{first} {last}")),
+            [Some(name), Some(first), None] if !has(&name, &first) => Some(full_name(&first, &name)),
+            [Some(name), None, Some(last)] if !has(&name, &last) => Some(full_name(&name, &last)),
+            [None, Some(first), Some(last)] => Some(full_name(&first, &last)),
             [name, first, last] => name.or(first).or(last),
         }
     }

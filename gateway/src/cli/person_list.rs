@@ -123,6 +123,7 @@ async fn take_over_pins(client: &Client, plan: &Plan, json: bool) -> Result<usiz
         pending += taken.pending.len();
         if !json {
             outln!("{} PINs set, {} people keep theirs, {} have no access yet and get none", taken.set, taken.kept, taken.unknown.len());
+            taken.unknown.iter().for_each(|id| outln!("no PIN for {}", cell(id)));
         }
     }
     Ok(pending)
@@ -184,8 +185,20 @@ async fn plan(
     let me: serde_json::Value = client.call_as(WhoAmI {}).await?;
     let caller = me["data"]["person"].as_str();
     let now = Timestamp(std::time::UNIX_EPOCH.elapsed()?.as_millis().try_into()?);
-    Ok(Import { declared, statuses, roles, groups, caller, usual_role: None, accepts_unknown_roles: true, prunes, marked_rows, now }
-        .plan(sheet))
+    Ok(Import {
+        declared,
+        statuses,
+        roles,
+        groups,
+        caller,
+        usual_role: None,
+        accepts_unknown_roles: true,
+        removes_last_days: false,
+        prunes,
+        marked_rows,
+        now,
+    }
+    .plan(sheet))
 }
 
 fn print_plan(plan: &Plan, args: &ImportArgs) {

@@ -2,6 +2,7 @@
 
 use super::client::Client;
 use super::forms::given;
+use super::person_suggestions::Suggestions;
 use super::visit_form::VisitRefusal;
 use super::{PageError, Ui, segment};
 use axum::Router;
@@ -51,6 +52,8 @@ async fn page(client: &Client, query: &ListQuery, form: &BlockForm, refused: Opt
     let wanted = BlockQuery { search: given(&query.search), limit: None, after: query.after.clone() };
     let mut values = VisitRefusal::values(refused);
     values["blocks"] = json!(client.call_if_served(ListBlocks { query: wanted }).await?);
+    // Without the permission to list people, the refusal stands alone.
+    values["suggestions"] = json!(Suggestions::default().with_namesakes(client, &form.person).await.unwrap_or_default());
     (values["form"], values["search"]) = (json!(form), json!(query.search));
     client.page("pages/blocks.html", values).await
 }

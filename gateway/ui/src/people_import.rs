@@ -28,7 +28,7 @@ use spalla_api::resources::apply::{ApplyQuery, ApplyResources, DeclaredResources
 use spalla_api::{BODY_SIZE_MAX, ErrorCode};
 use spalla_shared::resource::PeopleList;
 use spalla_shared::time::Timestamp;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Of those who come, change and go, the preview names this many each. All are counted.
 const PREVIEW_LEN: usize = 200;
@@ -48,7 +48,18 @@ async fn show(client: Client, Query(guide): Query<Guide>) -> Result<Response, Pa
 }
 
 async fn file_page(client: &Client, guide: &Guide, why: Option<String>) -> Result<Response, PageError> {
-    let values = json!({ "why": why, "rows_max": SHEET_ROWS_MAX, "guide": guide.values(client, Step::People).await });
+    let values = json!({ "why": why, "without_pins": null, "rows_max": SHEET_ROWS_MAX, "guide": guide.values(client, Step::People).await });
+    client.page("pages/people_import.html", values).await
+}
+
+/// The first page again, with the people whose PIN was not taken over.
+async fn without_pins_page(client: &Client, guide: &Guide, plan: &Plan, ids: &BTreeSet<String>) -> Result<Response, PageError> {
+    let people = plan.people.iter().map(|one| &one.person).filter(|person| ids.contains(&person.id));
+    let names: Vec<String> = people.take(PROBLEMS_LEN).map(|person| spalla_api::names::with_id(&person.name, &person.id)).collect();
+    let values = json!({
+        "why": null, "rows_max": SHEET_ROWS_MAX, "guide": guide.values(client, Step::People).await,
+        "without_pins": { "count": ids.len(), "names": names.join(", ") },
+    });
     client.page("pages/people_import.html", values).await
 }
 
@@ -67,7 +78,7 @@ impl Choices {
         let saved = saved.filter(|saved| mapping::is_for(saved, sheet));
         match saved {
             Some(saved) => mapping::restore(sheet, saved),
-            None => mapping::suggest_attributes(sheet),
+            None => mapping::suggest_more(sheet),
         }
         Self { role: USUAL_ROLE.into(), statuses: saved_statuses(saved), ..Self::default() }
     }
@@ -139,17 +150,26 @@ async fn submit(client: Client, Query(guide): Query<Guide>, form: Multipart) -> 
             Ok(applied) if is_confirmed => {
                 let body = mapping::to_saved(&sheet, &choices.statuses);
                 let is_saved = !remembers || saved == Some(&body) || client.call(SavePeopleList { body }).await.is_ok();
-                let (mut is_pending, mut lacks_pins) = (settings::is_pending(&applied.data), false);
+                plan.correct(&applied.data);
+                let mut is_pending = settings::is_pending(&applied.data);
+                let mut without_pins: BTreeSet<String> = BTreeSet::new();
                 for request in plan.pin_requests() {
-                    let taken = client.call(request).await.map(|taken| taken.data);
-                    is_pending |= taken.as_ref().is_ok_and(|taken| !taken.pending.is_empty());
-                    lacks_pins |= !taken.is_ok_and(|taken| taken.unknown.is_empty());
+                    let sent: Vec<String> = request.body.pins.iter().map(|pin| pin.person.clone()).collect();
+                    match client.call(request).await {
+                        Ok(taken) => {
+                            is_pending |= !taken.data.pending.is_empty();
+                            without_pins.extend(taken.data.unknown);
+                        }
+                        Err(_) => without_pins.extend(sent),
+                    }
                 }
-                let done = match (lacks_pins, is_pending, is_saved) {
-                    (true, ..) => "people-imported-without-pins",
-                    (false, true, _) => "settings-pending",
-                    (false, false, false) => "people-imported-unsaved",
-                    (false, false, true) => "people-imported",
+                if !without_pins.is_empty() {
+                    return without_pins_page(&client, &guide, &plan, &without_pins).await;
+                }
+                let done = match (is_pending, is_saved) {
+                    (true, _) => "settings-pending",
+                    (false, false) => "people-imported-unsaved",
+                    (false, true) => "people-imported",
                 };
                 return imported(&client, &guide, is_pending, done).await;
             }
@@ -210,6 +230,7 @@ async fn plan(client: &Client, declared: &DeclaredResources, sheet: &Sheet, choi
         caller: me.as_deref(),
         usual_role,
         accepts_unknown_roles: false,
+        removes_last_days: true,
         prunes: choices.prunes,
         marked_rows: MarkedRows::parse(&choices.marked),
         statuses: &choices.statuses,

@@ -210,6 +210,9 @@ async fn exception(client: &Client, editor: &mut Editor, number: usize, row: &Ex
 /// The id of the one person whom the text of a field means.
 async fn person(client: &Client, editor: &mut Editor, field: String, text: &str) -> Result<Option<String>, ApiRefusal> {
     let found = editor::find_person(client, text, false).await?;
+    if found.is_err() && editor.unclear_name.is_empty() {
+        editor.unclear_name = text.into();
+    }
     Ok(found.map_err(|why| editor.refuse(field, why)).ok().map(|person| person.id))
 }
 
@@ -223,5 +226,6 @@ async fn page(client: &Client, editor: &Editor, mut form: RotaForm) -> Result<Re
     let roles = if editor.name.is_none() { crate::resource_forms::roles(client).await? } else { Vec::new() };
     let roles: Vec<&str> = roles.iter().map(|role| role.name.as_str()).filter(|name| !name.contains('@')).collect();
     let suggestions = Suggestions::read(client, PersonQuery { active: Some(true), ..PersonQuery::default() }).await?;
+    let suggestions = suggestions.with_namesakes(client, &editor.unclear_name).await?;
     client.page("pages/rota.html", json!({ "editor": editor, "form": form, "roles": roles, "suggestions": suggestions })).await
 }

@@ -46,6 +46,7 @@ async fn show(client: Client) -> Result<Response, PageError> {
 async fn page(client: &Client, form: &Typed, problem: Option<String>) -> Result<Response, PageError> {
     let cards = client.all(|after| ListSpareCards { query: PageQuery { limit: Some(ROWS_PER_REQUEST), after } }).await?.data;
     let people = Suggestions::read(client, PersonQuery { active: Some(true), ..PersonQuery::default() }).await?;
+    let people = people.with_namesakes(client, &form.person).await?;
     let mut page =
         client.page("pages/spare_cards.html", json!({ "cards": cards, "people": people, "form": form, "problem": problem })).await?;
     page.extensions_mut().insert(At(ADDRESS.into()));

@@ -114,7 +114,12 @@ pub fn in_spoken_order(name: &str) -> String {
     let last = parts.next().unwrap_or_default();
     let (suffixes, others): (Vec<&str>, Vec<&str>) = parts.partition(is_suffix);
     let [first] = others[..] else { return name.into() };
-    suffixes.into_iter().fold(format!("{first} {last}"), |name, suffix| format!("{name}, {suffix}"))
+    suffixes.into_iter().fold(full_name(first, last), |name, suffix| format!("{name}, {suffix}"))
+}
+
+/// In Chinese, Japanese and Korean script, the family name is first.
+pub fn full_name(given: &str, family: &str) -> String {
+    if family.starts_with(is_written_without_blanks) { format!("{family} {given}") } else { format!("{given} {family}") }
 }
 
 /// `Berg` for `Dr. Berg`.

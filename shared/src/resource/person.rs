@@ -61,6 +61,8 @@ impl Declaration for Person {
 }
 
 impl Person {
+    /// A night shift extends a last day by at most so many hours. `apply` uses it, so a change needs a semantics version.
+    pub const LAST_SHIFT_HOURS_MAX: u8 = 12;
     /// Also for the names in one access rule.
     pub const ATTRIBUTES_MAX: usize = 32;
     /// Key among the contact data: the name of the account at the identity provider, if it is not the id.

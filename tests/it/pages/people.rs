@@ -84,7 +84,9 @@ async fn a_change_keeps_what_the_form_does_not_show(olga: &Browser) {
     assert!(olga.submit("/people/nina", "/people/nina/login-code", &[]).await.text.contains("/login?code="));
     let shown = olga.submit("/people/nina", "/people/nina/leave", &[]).await.text;
     assert!(shown.contains("Deactivated: by hand") && declared(olga, "nina").await["active"] == false, "{shown}");
-    assert!(olga.page("/people?search=nina").await.contains("Has left") && !shown.contains("/people/nina/login-code"));
+    assert!(
+        olga.page("/people?search=nina").await.contains("Deactivated, and has no access") && !shown.contains("/people/nina/login-code")
+    );
     let back = |page: &str| page.split('"').find(|part| part.starts_with("/people/nina/return")).expect("a button").to_owned();
     let again = olga.submit("/people/nina", "/people/nina/leave", &[]).await.text;
     let refused = olga.submit("/people/nina", &back(&shown), &[]).await.text;

@@ -65,22 +65,27 @@ pub const COLUMNS: [(&str, &str); 14] = [
     (
         "id",
         "Employee number|Employee No|Employee ID|Emp ID|Personnel number|Staff number|Staff ID|Worker ID|Associate ID|Personalnummer|\
-         Personalnr|Email|Mail|Email address|E-Mail-Adresse|Work email|Business email|Primary email|User principal name|UPN|Id|User id|User|\
-         Login|User name",
+         Personalnr|Emp No|Emp Number|Employee code|Personnel No|Pers.Nr.|File number|Email|Mail|Email address|E-Mail-Adresse|Work email|\
+         Business email|Primary email|Work Contact: Work Email|User principal name|UPN|Id|User id|User|Login|User name",
     ),
     ("email", "Contact email"),
-    ("name", "Full name|Vollständiger Name|Name|Display name|Employee name|Anzeigename"),
-    ("first_name", "First name|Given name|Vorname"),
-    ("last_name", "Last name|Family name|Surname|Nachname|Familienname"),
+    ("name", "Full name|Vollständiger Name|Name|Display name|Employee name|Anzeigename|Payroll name|Legal name"),
+    ("first_name", "First name|Given name|Vorname|Legal first name"),
+    ("last_name", "Last name|Family name|Surname|Nachname|Familienname|Legal last name"),
     ("phone", "Phone|Mobile|Telephone|Phone number|Telefon|Handy|Mobil|Mobile phone|Work phone|Telephone number|Telefonnummer"),
     ("roles", "Roles|Role|Rolle|Rollen"),
     ("cards", "Cards|Card|Card number|Card No|Badge|Badge number|Badge No|Karte|Kartennummer|Kartennr"),
     ("plate", "Plate|Number plate|Licence plate|License plate|Kennzeichen|Kfz-Kennzeichen"),
-    ("department", "Department|Dept|Abteilung"),
+    ("department", "Department|Dept|Abteilung|Home department description|Department description"),
     ("access_groups", "Access groups|Access group|Zutrittsgruppen|Zutrittsgruppe"),
-    ("active", "Active|Aktiv|Is active|Account enabled|Enabled|Status|Employee status|Employment status"),
+    ("active", "Active|Aktiv|Is active|Account enabled|Enabled|Status|Employee status|Employment status|Position status|Worker status"),
     ("blocked", "Blocked|Disabled|Suspended|Inactive|Gesperrt|Inaktiv|Deaktiviert"),
-    ("valid_until", "Valid until|Valid to|Gültig bis|Last day|End date|Termination date|Leaving date|Contract end|Austritt|Austrittsdatum"),
+    (
+        "valid_until",
+        "Valid until|Valid to|Gültig bis|Last day|End date|Termination date|Leaving date|Contract end|Austritt|Austrittsdatum|Term date|\
+         Date of termination|Actual termination date|Last day of work|Employment end date|Contract ends|Contract end date|Vertragsende|\
+         Letzter Arbeitstag",
+    ),
 ];
 
 /// What a hidden or struck row means. People mark leavers so, but a filter hides rows too.
@@ -121,7 +126,9 @@ pub struct Import<'a> {
     pub marked_rows: Option<MarkedRows>,
     /// The company's own words, as in [`PeopleList::statuses`]. They take precedence over the usual ones.
     pub statuses: &'a BTreeMap<String, bool>,
-    /// For the preview of whose last day is over. The mesh decides that by its own clock.
+    /// Somebody reads the preview. Otherwise an empty cell keeps a last day, which may have been entered by hand.
+    pub removes_last_days: bool,
+    /// For days that are long past. When a recent last day ends, the mesh decides: see [`Plan::correct`].
     pub now: Timestamp,
 }
 
@@ -187,7 +194,8 @@ impl Import<'_> {
         let (mut unknown_roles, mut deactivated, mut renamed) = (BTreeSet::new(), Vec::new(), Vec::new());
         let mut second_entries = Vec::new();
         let month_first = last_days::order_in(sheet);
-        let today = self.today();
+        let (today, first_open_day) = (self.day_before(0), self.day_before(Person::LAST_SHIFT_HOURS_MAX));
+        let mut kept_last_days = Vec::new();
         let kept_out: HashSet<&String> = self.declared.deactivated_elsewhere.iter().flatten().collect();
         for (cells, row) in rows() {
             let unchosen = if unclear.contains(&row.number) { RowProblem::Unclear } else { RowProblem::Marked };
@@ -205,31 +213,43 @@ impl Import<'_> {
                 if let Some(cell) = row.cell("valid_until") {
                     let day = last_days::earliest(cell, month_first).ok_or_else(|| RowProblem::BadDay(cell.into()))?;
                     person.valid_until = Some(day).filter(|day| !day.is_empty() || before.is_some_and(|known| known.valid_until.is_some()));
+                } else if let Some(known) = before.filter(|known| has_notice(known))
+                    && sheet.heading("valid_until").is_some()
+                    && !has_left(&person)
+                {
+                    if choice == MarkedRows::Read && person.active == Some(true) && self.may_remove_last_day(sheet, known) {
+                        person.valid_until = Some(String::new());
+                    } else {
+                        kept_last_days.push(format!("{} ({})", known.id, known.valid_until.as_deref().unwrap_or_default()));
+                    }
                 }
-                if let Some(pin) = reader.pin(&row)? {
-                    plan.pins.extend((choice == MarkedRows::Read).then(|| (row.number, pin.to_owned())));
-                }
+                let pin = reader.pin(&row)?;
                 named_columns::read(sheet, cells, month_first, &mut person, before)?;
                 if let Some(before) = before.filter(|_| choice == MarkedRows::Restrict) {
                     restrict(&mut person, before);
                 }
                 let is_past = |day: &String| !day.is_empty() && *day < today;
-                let is_over = person.valid_until.as_ref().is_some_and(is_past);
+                let has_past_day = person.valid_until.as_ref().is_some_and(is_past);
+                let is_over = has_past_day && person.valid_until.as_ref().is_some_and(|day| *day < first_open_day);
                 let stays_over = person.valid_until.as_ref().or_else(|| before?.valid_until.as_ref()).is_some_and(is_past);
                 person.active.take_if(|active| *active && (stays_over || kept_out.contains(&person.id)));
                 let leaves = is_over || has_left(&person);
-                if let Some(own) = before.filter(|own| self.caller == Some(&own.id) && (own.roles != person.roles || leaves)) {
+                if let Some(own) =
+                    before.filter(|own| self.caller == Some(&own.id) && (own.roles != person.roles || leaves || has_past_day))
+                {
                     (person.roles, person.active, person.valid_until) = (own.roles.clone(), None, None);
                     plan.remarks.extend(ListRemark::of(ListRemarkKind::OwnRow, [own.id.clone()]));
                 }
                 deactivated.extend(
-                    before.filter(|before| has_left(before) && person.active.is_none() && !is_over).map(|before| before.id.clone()),
+                    before.filter(|before| has_left(before) && person.active.is_none() && !has_past_day).map(|before| before.id.clone()),
                 );
                 if leaves && self.caller != Some(&person.id) {
                     second_entries.extend(reader.namesakes_with_card(&person));
                 }
                 if person.active != Some(true) && before.is_some_and(has_left) {
                     reader.drop_passed_cards(&mut person);
+                } else if choice == MarkedRows::Read {
+                    plan.pins.extend(pin.map(|pin| (row.number, pin.to_owned())));
                 }
                 let goes = is_over && person.valid_until.is_some() && before.is_some_and(|before| !has_left(before));
                 let planned = Planned::new(Some(row.number), person, before);
@@ -251,6 +271,7 @@ impl Import<'_> {
         plan.remarks.extend(ListRemark::of(ListRemarkKind::UnknownRoles, unknown_roles));
         plan.remarks.extend(ListRemark::of(ListRemarkKind::StillDeactivated, deactivated.iter().cloned()));
         plan.remarks.extend(ListRemark::of(ListRemarkKind::OtherNames, renamed));
+        plan.remarks.extend(ListRemark::of(ListRemarkKind::KeptLastDays, kept_last_days));
         plan.remarks.extend(without_status(sheet, &plan.people, &deactivated));
         plan.remarks.extend(warnings::later_starts(sheet, &plan.people, &today));
         plan.remarks.extend(warnings::overruled_systems(self.declared, &plan.people));
@@ -264,10 +285,19 @@ impl Import<'_> {
         plan
     }
 
-    /// The date in the building where a day ends last; without buildings, in the time zone where it does.
-    fn today(&self) -> String {
-        let earliest = self.declared.sites.iter().filter_map(|site| site.local_time.clone()).min();
-        format!("{:.10}", earliest.unwrap_or_else(|| Timestamp(self.now.0 - 12 * 3_600_000).to_rfc3339()))
+    /// The date so many hours ago in the building where a day ends last; without buildings, in the time zone where it does.
+    fn day_before(&self, hours: u8) -> String {
+        let local_times = self.declared.sites.iter().filter_map(|site| site.local_time.as_deref());
+        let earliest = local_times.filter_map(|time| Timestamp::parse_rfc3339(&format!("{time:.16}:00Z"))).map(|time| time.0).min();
+        let local_ms = earliest.unwrap_or(self.now.0 - 12 * 3_600_000);
+        format!("{:.10}", Timestamp(local_ms - i64::from(hours) * 3_600_000).to_rfc3339())
+    }
+
+    /// Not if the day can come from another system, or from a column that this list lacks.
+    fn may_remove_last_day(&self, sheet: &Sheet, known: &DeclaredPerson) -> bool {
+        let lacks_columns = sheet.remarks.iter().any(|remark| remark.kind == ListRemarkKind::MissingColumns);
+        let is_of_system = self.declared.people_of_systems.iter().flatten().any(|id| *id == known.id);
+        self.removes_last_days && !lacks_columns && !is_of_system
     }
 
     /// Sets the roles and access groups of the row. Returns the roles that do not exist.
@@ -325,16 +355,24 @@ impl Plan {
         pins.chunks(TAKEN_OVER_MAX).map(|pins| TakeOverPins { body: ExistingPins { pins: pins.to_vec() } }).collect()
     }
 
-    /// Corrects the plan with the response to its [`documents`]: only the mesh knows everybody whom a deactivation keeps out.
+    /// Corrects the plan with the response to its [`documents`]: only the mesh knows everybody whom a deactivation keeps out, and when a
+    /// last shift ends.
     pub fn correct(&mut self, applied: &AppliedResources) {
         let kept_out: HashSet<&String> = applied.kept_deactivated.iter().collect();
         for one in self.people.iter_mut().filter(|one| kept_out.contains(&one.person.id)) {
             one.changes.retain(|field| *field != "active");
+            if let Some(row) = one.row {
+                self.pins.remove(&row);
+            }
             one.effect = match one.effect {
                 Effect::Comes => Effect::Inactive,
                 Effect::Changes if one.changes.is_empty() => Effect::Stays,
                 other => other,
             };
+        }
+        let ended: HashSet<&String> = applied.past_last_day.iter().collect();
+        for one in self.people.iter_mut().filter(|one| ended.contains(&one.person.id)) {
+            one.effect = if matches!(one.effect, Effect::Comes | Effect::Inactive) { Effect::Inactive } else { Effect::Goes };
         }
     }
 }
@@ -419,6 +457,11 @@ fn restrict(person: &mut DeclaredPerson, before: &DeclaredPerson) {
     (person.department, person.attributes) = (None, None);
     person.certificates.clone_from(&before.certificates);
     person.contact.clone_from(&before.contact);
+}
+
+/// Whether the person is active, and has a last day.
+fn has_notice(person: &DeclaredPerson) -> bool {
+    !has_left(person) && person.valid_until.as_ref().is_some_and(|day| !day.is_empty())
 }
 
 fn has_left(person: &DeclaredPerson) -> bool {

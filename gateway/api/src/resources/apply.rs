@@ -80,6 +80,9 @@ pub struct AppliedResources {
     /// The ids of people who are new or declared as active, but get no access because they are known to have left.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub kept_deactivated: Vec<String>,
+    /// The ids of new or active people who are declared with a last day that is over, including its night shift.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub past_last_day: Vec<String>,
     /// Which secrets the flows send to which hosts.
     #[serde(default)]
     pub secrets: Vec<String>,

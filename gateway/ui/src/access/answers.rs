@@ -147,7 +147,7 @@ async fn passages(client: Client, Query(mut filter): Query<PassageFilter>) -> Re
         }
     }
     let rows = if why.is_empty() { Some(client.call(ListPassages { query }).await?) } else { None };
-    let suggestions = Suggestions::read(&client, PersonQuery::default()).await?;
+    let suggestions = Suggestions::read(&client, PersonQuery::default()).await?.with_namesakes(&client, &filter.person).await?;
     let values = json!({
         "site": site, "filter": filter, "why": why, "rows": rows, "doors": doors, "has_more_doors": has_more_doors,
         "suggestions": suggestions,

@@ -74,6 +74,9 @@ pub struct Editor {
     pub version: String,
     /// By field: the key of a message.
     why: BTreeMap<String, &'static str>,
+    /// The first typed name that did not mean one person.
+    #[serde(skip)]
+    pub unclear_name: String,
     problem: Option<Value>,
     preview: Option<AccessPreview>,
     /// Digest of the document that `preview` is for.

@@ -57,10 +57,12 @@ async fn page(client: &Client, name: &str, search: &Search, refused: Value) -> R
     let title = given(&group.title).unwrap_or_else(|| name.to_owned());
     let members = client.call(ListGroupMembers { name: name.into(), query: search.query() }).await?;
     let request = |after| ListAccessRules { query: AccessRuleQuery { group: Some(name.into()), after, ..AccessRuleQuery::default() } };
+    let suggestions = Suggestions::read(client, PersonQuery { active: Some(true), ..PersonQuery::default() }).await?;
+    let suggestions = suggestions.with_namesakes(client, refused["unknown"]["name"].as_str().unwrap_or_default()).await?;
     let mut values = json!({
         "editor": editor, "title": title, "typed_title": title, "members": members, "search": search.search, "names": "", "unknown": null,
         "rules": client.all(request).await?.data,
-        "suggestions": Suggestions::read(client, PersonQuery { active: Some(true), ..PersonQuery::default() }).await?,
+        "suggestions": suggestions,
     });
     for (key, value) in refused.as_object().into_iter().flatten() {
         values[key] = value.clone();

@@ -10,7 +10,7 @@ use spalla_shared::time_zone::{TimeZoneRules, WallTime};
 use std::collections::BTreeSet;
 
 /// Hours that go on after this time of the next day are no night shift.
-const SHIFT_END_MAX: TimeOfDay = TimeOfDay(12 * 60);
+const SHIFT_END_MAX: TimeOfDay = TimeOfDay(Person::LAST_SHIFT_HOURS_MAX as u16 * 60);
 
 /// `None` if there is no such day.
 pub(crate) fn last_second(day: &str) -> Option<WallTime> {

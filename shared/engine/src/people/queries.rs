@@ -43,6 +43,13 @@ impl State {
         self.all_people().filter(|person| person.is_active())
     }
 
+    /// Whether this declaration of a new or active person states a last day that is over at `now`.
+    pub fn ends_by_last_day(&self, declared: &Person, now: Timestamp) -> bool {
+        declared.last_day().is_some()
+            && !self.is_deactivated(&declared.id)
+            && super::last_day::was_over_at(self, &declared.with_kept_keys(self.person(&declared.id)), now)
+    }
+
     /// The name of a person, unless it is empty.
     pub fn known_name(&self, id: &str) -> Option<&str> {
         self.person(id).map(|person| &*person.name).filter(|name| !name.is_empty())

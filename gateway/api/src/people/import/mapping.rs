@@ -63,6 +63,13 @@ pub fn complete(sheet: &mut Sheet) {
         let mut prefixes = [ATTRIBUTE_PREFIX, CERTIFICATE_PREFIX].into_iter().zip(NAMED);
         column.field = prefixes.find(|(prefix, _)| column.heading.starts_with(prefix)).map(|(_, field)| field.into());
     }
+    // The reader ignores punctuation, and a column "Employee" has names.
+    if sheet.heading("id").is_none() {
+        let is_number = |heading: &str| heading.ends_with('#') && ["employee", "emp", "file"].contains(&key(heading).as_str());
+        if let Some(column) = sheet.columns.iter_mut().find(|column| column.field.is_none() && is_number(&column.heading)) {
+            column.field = Some("id".into());
+        }
+    }
     // An address is the key only if the list has no employee number.
     let addresses: Vec<String> = COLUMNS[0].1.split('|').map(key).filter(|heading| heading.contains("mail")).collect();
     let has_other_key = sheet.heading("id").is_some_and(|heading| !addresses.contains(&key(heading)));
@@ -74,11 +81,15 @@ pub fn complete(sheet: &mut Sheet) {
     }
 }
 
-/// For a preview that somebody reads: a nightly import must not begin to store more about people by itself.
-pub fn suggest_attributes(sheet: &mut Sheet) {
+/// For a preview that somebody reads: a nightly import must not begin to store more about people by itself. Suggests attributes, and
+/// further columns with last days, such as the end of a contract next to a termination date.
+pub fn suggest_more(sheet: &mut Sheet) {
+    let last_days = || COLUMNS.into_iter().filter(|(field, _)| *field == "valid_until").flat_map(|(_, headings)| headings.split('|'));
     for column in sheet.columns.iter_mut().filter(|column| column.field.is_none()) {
         if ATTRIBUTE_HEADINGS.split('|').any(|heading| key(heading) == key(&column.heading)) {
             column.field = Some("attribute".into());
+        } else if last_days().any(|heading| key(heading) == key(&column.heading)) {
+            column.field = Some("valid_until".into());
         }
     }
 }

@@ -16,6 +16,7 @@ fn plan_at(lines: &[&str], prunes: bool, marked_rows: Option<MarkedRows>, now: &
         { "id": "gone", "name": "Gone", "roles": [], "active": false },
         { "id": "000101", "name": "Nina Reyes", "roles": [], "contact": { "email": "nina@example.com" }, "attributes": { "shift": "Night" } },
         { "id": "kim@example.com", "name": "Kim Lee", "roles": [], "contact": { "employee-number": "E-9" } },
+        { "id": "dan", "name": "Dan", "roles": ["kiosk"], "valid_until": "2027-01-31" },
         person("ben", "host"), person("me", "hr"), person("olga", "operator"), person("tablet", "kiosk@hq"), person("fed", "host"),
     ]);
     let declared = json!({ "profiles": [], "pools": [], "areas": [], "sites": [], "people": people, "deactivated_elsewhere": ["gone"],
@@ -40,6 +41,7 @@ fn plan_at(lines: &[&str], prunes: bool, marked_rows: Option<MarkedRows>, now: &
         caller: Some("me"),
         usual_role: None,
         accepts_unknown_roles: false,
+        removes_last_days: marked_rows.is_none(),
         prunes,
         marked_rows,
         statuses: &BTreeMap::from([("leave of absence".into(), false), ("retired".into(), true)]),
@@ -82,6 +84,10 @@ fn a_row_is_read_as_it_is_meant_and_changes_only_what_it_states() {
         ("id|active", "v|Retired", "active", json!(true)),
         ("id|name", "7|Sotelo, Abel J.", "name", json!("Abel J. Sotelo")),
         ("id|name", "7|King, Jr., Sam", "name", json!("Sam King, Jr.")),
+        ("id|name", "7|王, 伟", "name", json!("王 伟")),
+        ("id|name", "7|김, 민수", "name", json!("김 민수")),
+        ("id|first_name|last_name", "7|たろう|やまだ", "name", json!("やまだ たろう")),
+        ("id|name", "7|Иванов, Пётр", "name", json!("Пётр Иванов")),
         ("id|name", "7|Maria Garcia, RN", "name", json!("Maria Garcia, RN")),
         ("id|name|email", "7|Abel|Abel@example.com", "contact", json!({ "email": "Abel@example.com" })),
         ("id|name|email", "0007|Abel|n/a", "id", json!("0007")),
@@ -212,12 +218,31 @@ fn effects_of(plan: &Plan) -> Vec<Effect> {
 }
 
 #[test]
-fn a_last_day_is_over_when_it_has_ended_in_every_time_zone() {
-    for (now, expected) in
-        [("2027-01-16T11:59:59Z", [Effect::Changes, Effect::Comes]), ("2027-01-16T12:00:00Z", [Effect::Goes, Effect::Inactive])]
-    {
-        assert_eq!(effects_of(&plan_at(&["id|valid_until", "anna|2027-01-15", "nina|2027-01-15"], false, None, now)), expected);
+fn the_mesh_decides_on_a_last_day_whose_night_shift_can_still_run() {
+    let at = |now: &str| plan_at(&["id|valid_until", "anna|2027-01-15", "nina|2027-01-15"], false, None, now);
+    let mut plan = at("2027-01-16T23:59:59Z");
+    assert_eq!(effects_of(&plan), [Effect::Changes, Effect::Comes]);
+    plan.correct(&AppliedResources { past_last_day: vec!["Anna".into(), "nina".into()], ..AppliedResources::default() });
+    assert_eq!(effects_of(&plan), [Effect::Goes, Effect::Inactive]);
+    assert_eq!(effects_of(&at("2027-01-17T00:00:00Z")), [Effect::Goes, Effect::Inactive]);
+}
+
+#[test]
+fn a_withdrawn_notice_removes_the_last_day_or_is_named() {
+    for (row, marked_rows, is_removed) in [("dan|yes|", None, true), ("dan||", None, false), ("dan|yes|", Some(MarkedRows::Read), false)] {
+        let plan = plan_at(&["id|active|valid_until", row], false, marked_rows, "2027-01-15T12:00:00Z");
+        let is_named = plan.remarks.iter().any(|remark| remark.kind == ListRemarkKind::KeptLastDays);
+        assert_eq!((plan.people[0].person.valid_until.as_deref(), is_named), (is_removed.then_some(""), !is_removed), "{row}");
     }
+    assert_eq!(effects_of(&plan(&["id|active", "dan|yes"], false)), [Effect::Stays]);
+}
+
+#[test]
+fn no_pin_is_sent_for_somebody_who_stays_deactivated() {
+    let mut plan = plan(&["id|pin|active|valid_until", "tom|4711|yes|2026-12-31", "gone|4712|yes|", "new|4713|yes|"], false);
+    assert_eq!(plan.pins.len(), 1);
+    plan.correct(&AppliedResources { kept_deactivated: vec!["new".into()], ..AppliedResources::default() });
+    assert!(plan.pins.is_empty());
 }
 
 #[test]

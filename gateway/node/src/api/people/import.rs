@@ -51,3 +51,29 @@ fn limits() -> String {
         SHEET_TEXT_LEN_MAX >> 20
     )
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_headings_of_hr_exports_are_recognised() {
+        for (header, expected) in [
+            ("Emp No,Employee Name,Work Email,Employment Status,Term Date", "id name email active valid_until"),
+            (
+                "File Number,Payroll Name,Work Contact: Work Email,Position Status,Home Department Description",
+                "id name email active department",
+            ),
+            ("Employee ID,Legal First Name,Legal Last Name,Worker Status,Last Day of Work", "id first_name last_name active valid_until"),
+            ("Employee,Employee #,Status,Termination Date,Contract ends", "- id active valid_until valid_until"),
+            ("Pers.Nr.,Familienname,Vorname,Austrittsdatum,Vertragsende", "id last_name first_name valid_until valid_until"),
+        ] {
+            let file = format!("{header}\n1,2,3,4,5\n").into_bytes();
+            let mut sheet = crate::lists::read(file.into(), &COLUMNS, ListOptions::default()).expect("a list");
+            mapping::complete(&mut sheet);
+            mapping::suggest_more(&mut sheet);
+            let fields: Vec<&str> = sheet.columns.iter().map(|column| column.field.as_deref().unwrap_or("-")).collect();
+            assert_eq!(fields.join(" "), expected, "{header}");
+        }
+    }
+}

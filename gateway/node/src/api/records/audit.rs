@@ -123,7 +123,7 @@ fn device_id(app: &App, text: &str) -> Result<String, ApiError> {
 /// Records have ids, so a name would find nothing. A text that names nothing can be the id of a visitor, or of something that was deleted.
 fn only_id(field: &str, text: &str, mut ids: Vec<String>) -> Result<String, ApiError> {
     if ids.len() > 1 {
-        return Err(ApiError::invalid(format!("`{field}` `{text}` has {} meanings; use the id", ids.len())));
+        return Err(ApiError::invalid(format!("`{field}` `{text}` has {} meanings; use the id: {:.500}", ids.len(), ids.join(", "))));
     }
     Ok(ids.pop().unwrap_or_else(|| text.to_owned()))
 }

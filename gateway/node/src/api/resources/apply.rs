@@ -173,6 +173,7 @@ impl Request {
         let policies = policy_findings(state, &resources);
         let response = AppliedResources {
             kept_deactivated,
+            past_last_day: past_last_day(state, &resources, app.group.time_of_day().now),
             declared: resources.iter().map(title).collect(),
             findings,
             policies,
@@ -312,6 +313,11 @@ fn policy_findings(state: &spalla_engine::State, resources: &[Resource]) -> Vec<
     let monitored =
         needed.iter().map(|approval| format!("policy {}: it would require an approval by {} for this", approval.policy, approval.to));
     policy_impact::findings(state, resources).into_iter().chain(monitored).collect()
+}
+
+fn past_last_day(state: &spalla_engine::State, resources: &[Resource], now: spalla_shared::time::Timestamp) -> Vec<String> {
+    let ended = resources.iter().filter_map(Person::of).filter(|person| state.ends_by_last_day(person, now));
+    ended.map(|person| person.id.to_string()).collect()
 }
 
 /// Describes which secrets the flows send to which hosts. Rejects a flow that sends one to a host which its file on this gateway does not

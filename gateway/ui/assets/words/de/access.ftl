@@ -124,7 +124,7 @@ access-member-count = { $count ->
    *[other] { $count } Mitglieder
 }
 access-no-members = Noch keine Mitglieder.
-access-has-left = Ausgeschieden, hat keinen Zutritt
+access-has-left = Deaktiviert, hat keinen Zutritt
 access-group-unused = Keine Regel nennt diese Gruppe.
 access-new-members = Neue Mitglieder
 access-new-members-hint = Namen oder E-Mail-Adressen. Trennen Sie mehrere mit Semikolons.
@@ -212,7 +212,7 @@ passage-why-badge-lost = Die Karte war als verloren gemeldet.
 passage-why-badge-suspended = Die Karte war vorübergehend gesperrt.
 passage-why-badge-expired = Die Karte war abgelaufen.
 passage-why-badge-conflict = Mehrere Personen haben diese Kartennummer.
-passage-why-person-inactive = Die Person ist ausgeschieden.
+passage-why-person-inactive = Die Person ist deaktiviert.
 passage-why-blocked = In diesem Gebäude gesperrt.
 passage-why-lockdown = Die Tür war abgeriegelt.
 passage-why-card-first = Dieser Leser braucht die Karte vor der PIN.

@@ -124,7 +124,7 @@ access-member-count = { $count ->
    *[other] { $count } members
 }
 access-no-members = No members yet.
-access-has-left = Has left, and has no access
+access-has-left = Deactivated, and has no access
 access-group-unused = No rule names this group.
 access-new-members = New members
 access-new-members-hint = Names or e-mail addresses. Separate several with semicolons.
@@ -212,7 +212,7 @@ passage-why-badge-lost = The card was reported lost.
 passage-why-badge-suspended = The card was suspended.
 passage-why-badge-expired = The card had expired.
 passage-why-badge-conflict = Several people have this card number.
-passage-why-person-inactive = The person has left the company.
+passage-why-person-inactive = The person is deactivated.
 passage-why-blocked = Blocked in this building.
 passage-why-lockdown = The door was locked down.
 passage-why-card-first = This reader needs the card before the PIN.
