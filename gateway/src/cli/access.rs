@@ -165,7 +165,7 @@ const RULES: [Column<AccessRuleRow>; 6] = [
 const ENTITLEMENTS: [Column<Entitlement>; 7] = [
     ("PERSON", |row| cell(&row.person.title)),
     ("DOOR", |row| cell(&row.door.id)),
-    ("VERDICT", |row| row.verdict.as_str().into()),
+    ("VERDICT", |row| if row.has_unreadable_cards { "unreadable-card".into() } else { row.verdict.as_str().into() }),
     ("RULE", |row| id(&row.rule)),
     ("SCHEDULE", |row| id(&row.schedule)),
     ("POLICY", |row| id(&row.policy)),
@@ -299,7 +299,8 @@ async fn passages(client: &Client, args: PassageArgs, json: bool) -> Result<()> 
 async fn preview(client: &Client, paths: &[PathBuf], delete: Option<String>, json: bool) -> Result<()> {
     let documents = if delete.is_some() { None } else { Some(Documents::read(paths)?) };
     let page = async |after| {
-        let query = AccessPreviewQuery { delete: delete.clone(), search: None, limit: Some(spalla_api::PAGE_LEN_MAX), after };
+        let query =
+            AccessPreviewQuery { delete: delete.clone(), keep_pins: false, search: None, limit: Some(spalla_api::PAGE_LEN_MAX), after };
         match &documents {
             Some(documents) => documents.send(client, PreviewAccess { query, body: Yaml(documents.text.clone()) }).await,
             None => client.call(PreviewAccess { query, body: Yaml(String::new()) }).await,

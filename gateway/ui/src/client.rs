@@ -145,7 +145,12 @@ impl Client {
 
     /// Refuses a form whose effects have not been confirmed. Doors for one person are what a form was filled in for, and need no question.
     pub fn confirm(&self, effects: Vec<AccessEffect>) -> Result<(), ApiRefusal> {
-        let is_expected = |effect: &AccessEffect| effect.kind == AccessEffectKind::Gained && effect.people_total == 1;
+        let person = effects.iter().flat_map(|effect| &effect.people).map(|person| person.id.clone()).next();
+        let is_expected = |effect: &AccessEffect| {
+            effect.kind == AccessEffectKind::Gained
+                && effect.people_total == 1
+                && effect.people.first().map(|one| &one.id) == person.as_ref()
+        };
         match &self.confirmation {
             Some(confirmation) if !effects.iter().all(is_expected) => {
                 confirmation.get_or_init(|| effects);

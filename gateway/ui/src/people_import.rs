@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use spalla_api::access::answers::{AccessPreviewQuery, PreviewAccess};
 use spalla_api::access::rules::{AccessGroupQuery, ListAccessGroups};
-use spalla_api::content::File;
+use spalla_api::content::{File, Yaml};
 use spalla_api::lists::{ListRemarkKind, Sheet, SheetColumn};
 use spalla_api::people::import::mapping::{self, MappingProblem};
 use spalla_api::people::import::{
@@ -107,6 +107,16 @@ fn status_field(key: &str) -> String {
     format!("status.{}", hex::encode(key))
 }
 
+/// The people, and a stand-in for each PIN that the import sets afterwards: for access, it only matters that there is one.
+fn preview_request(plan: &Plan) -> PreviewAccess {
+    let mut documents = vec![import::documents(&plan.people).0];
+    for taken in plan.pin_requests().into_iter().flat_map(|request| request.body.pins) {
+        documents.push(Yaml::of(&json!({ "kind": "badge", "holder": taken.person, "pin_hash": "a".repeat(64) })).0);
+    }
+    let query = AccessPreviewQuery { keep_pins: true, limit: Some(PROBLEMS_LEN), ..AccessPreviewQuery::default() };
+    PreviewAccess { query, body: Yaml(documents.join("\n---\n")) }
+}
+
 /// Fields: `file` with `worksheet`, or `sheet` with `column.POSITION`, `status.WORD`, `role`, `prune`, `marked`, `remember`, `previewed`
 /// and `action`.
 async fn submit(client: Client, Query(guide): Query<Guide>, form: Multipart) -> Result<Response, PageError> {
@@ -176,8 +186,7 @@ async fn submit(client: Client, Query(guide): Query<Guide>, form: Multipart) -> 
             Ok(checked) => {
                 plan.correct(&checked.data);
                 findings.extend(checked.data.findings.into_iter().take(PROBLEMS_LEN));
-                let query = AccessPreviewQuery { limit: Some(PROBLEMS_LEN), ..AccessPreviewQuery::default() };
-                access = client.call(PreviewAccess { query, body: import::documents(&plan.people) }).await.ok().map(|found| found.data);
+                access = client.call(preview_request(&plan)).await.ok().map(|found| found.data);
             }
             Err(refusal) => match import::refused_rows(&plan.people, &refusal.details) {
                 Some(rows) => plan.problems = rows,

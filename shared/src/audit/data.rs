@@ -64,6 +64,7 @@ record_data! {
         method "method": Text,
         credential_id "credentialId": Text,
         badge "badge": Text,
+        is_spare "spare": bool,
         number_id "numberId": Text,
         direction "direction": Text,
         grant_id "grantId": Text,

@@ -74,6 +74,14 @@ impl CardFormats {
         self.0.iter().any(|format| format.as_reported(card).is_some())
     }
 
+    /// Whether it is certain that no reader with these formats reports the card. `false` for a number in no notation of any format.
+    pub fn rules_out(&self, card: &str) -> bool {
+        let Some(number) = normalise_number(card) else { return false };
+        let digits = number.strip_prefix('w').unwrap_or(&number);
+        let is_comparable = digits.bytes().all(|digit| digit == b'-' || digit.is_ascii_hexdigit());
+        is_comparable && !self.has_card(&number) && (number == card || !self.has_card(card))
+    }
+
     pub fn with_any_facility(&self) -> Self {
         Self(self.0.iter().map(|format| CardFormat { facility: Vec::new(), ..format.clone() }).collect())
     }

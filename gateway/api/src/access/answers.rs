@@ -92,6 +92,9 @@ pub struct Entitlement {
     pub policy: Option<Titled>,
     /// A flow has granted the door to a pass of the person, until then.
     pub pass_until: Option<Time>,
+    /// `true`: the verdict is `denied` only because the door's readers can read none of the person's cards.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_unreadable_cards: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -125,6 +128,9 @@ impl AccessVerdict {
 pub struct AccessPreviewQuery {
     /// Previews the deletion of a resource, `KIND/NAME`, such as `access-rule/night`. The body must be empty then.
     pub delete: Option<String>,
+    /// The PINs among the documents count only for people who have none, as when they are taken over from a list.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub keep_pins: bool,
     /// Part of the name or id of a person, upper and lower case alike.
     pub search: Option<String>,
     /// Default 100, at most 1,000.
@@ -158,7 +164,7 @@ pub struct AccessPreview {
     pub next: Option<String>,
 }
 
-/// What changes at the same times in one building. Each of the people is affected at one of the doors at least.
+/// What changes at the same times in one building. Each of the people is affected at each of the doors.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct AccessEffect {
     pub kind: AccessEffectKind,
@@ -265,6 +271,9 @@ pub struct PassageRow {
     pub person: Option<Titled>,
     /// The badge as records name it, or the id of the credential.
     pub badge: Option<String>,
+    /// The badge was a spare card.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_spare: bool,
     /// The number of the card or plate, for callers with the permission `people`. Records have no numbers: one that no one has is known
     /// only to the gateway of the reader, for a day.
     #[serde(default, skip_serializing_if = "Option::is_none")]

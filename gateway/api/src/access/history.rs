@@ -20,7 +20,7 @@ endpoints! {
         access: Needs(Verb::Audit, Scope::Mesh),
     }
 
-    /// The same as one table, with all people. Also needs the permission `export`. Recorded in the audit trail.
+    /// The same as one table, with all people, admissions and refusals. Also needs the permission `export`. Recorded in the audit trail.
     ExportDoorHistory {
         route: GET "/api/v1/access/doors/{site}/{name}/history/export",
         path: { site: String, name: String },
@@ -113,6 +113,9 @@ pub struct DoorChange {
     pub kind: String,
     pub resource: Titled,
     pub is_new: bool,
+    /// The resource is a spare card.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_spare: bool,
     pub keys: Vec<ChangedKey>,
 }
 

@@ -10,6 +10,7 @@ pub mod past;
 pub mod periods;
 mod policy_periods;
 pub mod preview;
+pub mod readers;
 mod timeline;
 mod undo;
 

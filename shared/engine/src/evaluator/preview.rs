@@ -55,7 +55,7 @@ pub struct Doors {
     pub named: BTreeSet<DeviceId>,
 }
 
-/// What changes at the same times in one building. Each of the people is affected at one of the doors at least.
+/// What changes at the same times in one building. Each of the people is affected at each of the doors.
 #[derive(Debug)]
 pub struct Effect {
     pub kind: EffectKind,
@@ -90,9 +90,13 @@ struct Comparison<'a> {
     states: [&'a State; 2],
     numbers: Numbers,
     timelines: [Timeline; 2],
-    /// For each effect, the positions of its classes of doors and of people.
-    effects: BTreeMap<(EffectKind, Times, SiteId), [BTreeSet<usize>; 2]>,
+    effects: BTreeMap<EffectKey, DoorsByHolder>,
 }
+
+type EffectKey = (EffectKind, Times, SiteId);
+
+/// The positions of classes of doors, ascending, by that of a class of people. `None`: it is about the doors themselves.
+type DoorsByHolder = BTreeMap<Option<usize>, Vec<usize>>;
 
 /// Whether a declaration of it can change who enters.
 pub fn bears_on_access(resource: &Resource) -> bool {
@@ -237,9 +241,7 @@ impl<'a> Comparison<'a> {
         // Whoever keeps nothing needs no list of the times that they had.
         let shown = if new == Times::NEVER && ended != Times::NEVER { Times::ALWAYS } else { ended };
         for (kind, times) in kinds.into_iter().zip([shown, begun]).filter(|(_, times)| *times != Times::NEVER) {
-            let [doors, holders] = self.effects.entry((kind, times, door.0.ids[0].site())).or_default();
-            doors.insert(door.1);
-            holders.extend(holder);
+            self.effects.entry((kind, times, door.0.ids[0].site())).or_default().entry(holder).or_default().push(door.1);
         }
         ended
     }
@@ -265,9 +267,17 @@ impl<'a> Comparison<'a> {
     }
 
     fn into_effects(self, doors: &[Class<Door, &DeviceId>], holders: &[Class<Holder, &PersonId>]) -> (Vec<Effect>, usize) {
-        let count = |classes: &BTreeSet<usize>| classes.iter().map(|at| holders[*at].ids.len()).sum::<usize>();
-        let mut found: Vec<_> = self.effects.into_iter().collect();
-        found.sort_by_cached_key(|((kind, ..), [_, people])| (*kind, Reverse(count(people))));
+        let count = |classes: &[usize]| classes.iter().map(|at| holders[*at].ids.len()).sum::<usize>();
+        let mut found: Vec<(EffectKey, [Vec<usize>; 2])> = Vec::new();
+        for (key, by_holder) in self.effects {
+            // People share an effect only if it is at the same doors for all of them.
+            let mut by_doors: BTreeMap<Vec<usize>, Vec<usize>> = BTreeMap::new();
+            for (holder, at_doors) in by_holder {
+                by_doors.entry(at_doors).or_default().extend(holder);
+            }
+            found.extend(by_doors.into_iter().map(|(at_doors, people)| (key.clone(), [at_doors, people])));
+        }
+        found.sort_by_cached_key(|((kind, ..), [_, people])| (*kind, Reverse(count(people.as_slice()))));
         let left_out = found.len().saturating_sub(EFFECTS_MAX);
         let mut effects = Vec::new();
         for ((kind, times, site), [at_doors, people]) in found.into_iter().take(EFFECTS_MAX) {
@@ -275,8 +285,8 @@ impl<'a> Comparison<'a> {
                 kind,
                 site,
                 when: self.numbers.table.periods(times).clone(),
-                doors: named(doors, &Vec::from_iter(at_doors)),
-                people_total: count(&people),
+                doors: named(doors, &at_doors),
+                people_total: count(people.as_slice()),
                 people: people.iter().flat_map(|at| &holders[*at].ids).take(PEOPLE_NAMED_MAX).map(|id| PersonId::clone(id)).collect(),
             });
         }

@@ -2,6 +2,7 @@
 
 use super::past::{ACTIONS, Past};
 use super::preview::{self, EffectKind, Preview};
+use super::readers::DoorFormats;
 use crate::command::{BlockCommand, Command};
 use crate::declare::{references, validation};
 use crate::doors::control::PRESENTED_EVENT;
@@ -45,7 +46,7 @@ const HOSPITAL: &str = "
 ";
 
 /// Each is a declaration, or `delete` with a kind and a name. The effects of all show within two days.
-const CHANGES: [&str; 26] = [
+const CHANGES: [&str; 29] = [
     "{ kind: person, id: nina, department: Office, cards: [ '20001' ] }",
     "{ kind: person, id: nina, cards: [ '20001' ], active: false }",
     "{ kind: person, id: nina, cards: [] }",
@@ -59,6 +60,9 @@ const CHANGES: [&str; 26] = [
     "{ kind: person, id: cem, department: Ward }\n{ kind: badge, holder: cem, card: '20004', spare: true, sites: [ hq ], valid_until: '2026-11-24T00:00:00Z' }",
     "{ kind: area, name: care, doors: [ hq/pharmacy ] }",
     "{ kind: device, id: hq/ward-reader, profile: reader, opens: hq/ward, requires_pin: true }",
+    "{ kind: device, id: hq/ward-reader, profile: reader, opens: hq/ward, card_format: { encoding: wiegand-26, facility: 123 } }",
+    "{ kind: site, name: hq, time_zone: UTC, card_format: { encoding: wiegand-26, listed: decimal, facility: 123 } }",
+    "{ kind: person, id: nina, cards: [ '20001' ], active: false }\n{ kind: person, id: paul, cards: [ '20002' ], active: false }",
     "{ kind: device, id: hq/pharmacy, profile: door, demands: { card_and_pin: { schedule: days } } }",
     "{ kind: person, id: tom, attributes: { shift: night } }\n{ kind: access-rule, name: nights, everybody: true, attributes: { shift: [ night ] }, areas: [ care ] }",
     "{ kind: person, id: paul, cards: [ '20002' ], access_groups: [] }",
@@ -155,6 +159,11 @@ fn a_preview_has_exactly_the_people_and_doors_at_which_a_card_is_decided_otherwi
         }
         assert!(!expected.is_empty(), "nothing changes: {text}");
         assert_eq!(named, expected, "{text}");
+        for effect in &preview.effects {
+            for (person, door) in effect.people.iter().flat_map(|person| effect.doors.named.iter().map(move |door| (person, door))) {
+                assert!(expected.contains(&format!("{person} {door}")), "an effect names {person} at {door}: {text}");
+            }
+        }
     }
 }
 
@@ -169,6 +178,22 @@ fn a_change_without_an_effect_has_an_empty_preview() {
         let preview = preview_of(&state, text);
         assert!(preview.people.is_empty() && preview.effects.is_empty(), "{text}: {preview:?}");
     }
+}
+
+#[test]
+fn a_card_format_shuts_out_only_those_whose_cards_it_cannot_read() {
+    let mut mesh = hospital();
+    make(&mut mesh, "{ kind: person, id: nina, cards: [ '260-700116' ] }");
+    make(&mut mesh, "{ kind: person, id: paul, cards: [ '260-700117', '123.4567' ] }");
+    make(&mut mesh, "{ kind: person, id: cem, department: Ward, cards: [ 'staff7' ] }");
+    let text =
+        "{ kind: device, id: hq/ward-reader, profile: reader, opens: hq/ward, card_format: { encoding: wiegand-26, facility: 123 } }";
+    let preview = preview_of(&mesh.state, text);
+    assert_eq!(Vec::from_iter(preview.people.keys().map(|id| id.as_str())), ["nina"]);
+    make(&mut mesh, text);
+    let formats = DoorFormats::of(&mesh.state);
+    let shut_out = |door: &str| ["nina", "paul", "cem"].map(|person| formats.shut_out(person, &DeviceId::new(door), Timestamp(START)));
+    assert_eq!([shut_out("hq/ward"), shut_out("hq/pharmacy")], [[true, false, false], [false; 3]]);
 }
 
 #[test]
@@ -213,7 +238,8 @@ fn who_could_enter_is_who_would_have_been_admitted() {
                 make(&mut mesh, text);
             } else if at == blocked_at {
                 block(&mut mesh, BlockTarget::Medium(BadgeKind::Card.id("20002")));
-            } else if at == end.plus(HOUR_MS) {
+            } else if at == end.plus(HOUR_MS) && !text.contains("card_format") {
+                // A card that no one has any more counts as readable, so they stay in the cases with a format.
                 make(&mut mesh, "delete person paul");
                 make(&mut mesh, "{ kind: person, id: nina, active: false }");
             }

@@ -2,12 +2,13 @@
 //!
 //! ```text
 //! right = (allowing rules, each without the objections of policies) without denying rules, until the last day of the person
-//! entry = right, while the person has a valid badge, and a PIN where the door demands one
+//! entry = right, while the person has a valid badge that the door can read, and a PIN where the door demands one
 //! ```
 //! [`Door`] and [`Holder`] have all that this depends on, so equal ones are evaluated once.
 
 use super::periods::{Table, Times};
 use super::policy_periods::{Objections, Traits, tells_doors_apart};
+use super::readers;
 use crate::core::local_time;
 use crate::core::schedules::Hours;
 use crate::doors::door_control::unlocking::{self, Obstacle};
@@ -15,12 +16,13 @@ use crate::doors::rules::{self, policies};
 use crate::people::badges::lookup;
 use crate::people::last_day;
 use crate::state::State;
+use spalla_shared::card_format::CardFormats;
 use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::resource::policy::PolicyMode;
-use spalla_shared::resource::{AccessRule, BadgeKind, BadgeState, DemandTimes, Device, Direction, Person, UnlockSchedule};
+use spalla_shared::resource::{AccessRule, BadgeKind, BadgeState, DemandTimes, Device, Person, UnlockSchedule};
 use spalla_shared::time::Timestamp;
 use spalla_shared::time_zone::WallTime;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -29,6 +31,8 @@ pub(super) struct Numbers {
     pub table: Table,
     rule_names: Vec<Arc<str>>,
     rules: BTreeMap<Arc<str>, usize>,
+    /// The different ones of all doors so far. A [`Holder`] knows only these, so doors are described first.
+    formats: Vec<CardFormats>,
 }
 
 /// What has been worked out for one state. It stays valid while only people and their badges change.
@@ -48,6 +52,8 @@ pub(super) struct Door {
     /// Only if a policy can tell it from other doors.
     id: Option<DeviceId>,
     pub has_reader: bool,
+    /// The numbers of the card formats of its readers. Empty: it reads every card.
+    formats: BTreeSet<usize>,
     pub pin: Times,
     pub two_people: Times,
     /// For everybody, by a schedule.
@@ -60,12 +66,28 @@ pub(super) struct Holder {
     rules: Vec<usize>,
     employed: Times,
     traits: Traits,
-    /// A card or a number plate that works in all buildings.
+    /// A card or a number plate that works at all doors.
     pub card: Times,
-    /// The spare cards that work only in these buildings.
-    pub limited_cards: Vec<(Times, Vec<SiteId>)>,
+    pub limited_cards: Vec<LimitedCard>,
     pin: Times,
     pub pin_alone: Times,
+}
+
+/// A card that works only at some doors.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct LimitedCard {
+    times: Times,
+    /// Of a spare card. Empty: all.
+    sites: Vec<SiteId>,
+    /// The numbers of the card formats that cannot read it.
+    unfit_formats: BTreeSet<usize>,
+}
+
+impl LimitedCard {
+    fn works_at(&self, door: &Door) -> bool {
+        let is_read = door.formats.is_empty() || !door.formats.is_subset(&self.unfit_formats);
+        is_read && (self.sites.is_empty() || self.sites.contains(&door.site))
+    }
 }
 
 /// `None` also if an interlock or a policy keeps the schedule from unlocking the door.
@@ -77,7 +99,15 @@ pub(super) fn unlock_schedule<'a>(state: &'a State, id: &DeviceId) -> Option<&'a
 
 impl Numbers {
     pub fn new(window: Range<Timestamp>) -> Self {
-        Self { table: Table::new(window), rule_names: Vec::new(), rules: BTreeMap::new() }
+        Self { table: Table::new(window), rule_names: Vec::new(), rules: BTreeMap::new(), formats: Vec::new() }
+    }
+
+    fn of_format(&mut self, format: &CardFormats) -> usize {
+        if let Some(number) = self.formats.iter().position(|known| known == format) {
+            return number;
+        }
+        self.formats.push(format.clone());
+        self.formats.len() - 1
     }
 
     fn of_rule(&mut self, name: &Arc<str>) -> usize {
@@ -118,12 +148,16 @@ impl Numbers {
             if badge.kind() == BadgeKind::Pin {
                 holder.pin = valid;
                 holder.pin_alone = if badge.alone { valid } else { never };
-            } else if !badge.sites.is_empty() {
-                holder.limited_cards.push((valid, badge.sites));
+                continue;
+            }
+            let is_own_card = badge.kind() == BadgeKind::Card && !badge.spare;
+            let times = if is_own_card { self.table.without(valid, replaced) } else { valid };
+            let unfit = self.formats.iter().enumerate().filter(|(_, format)| readers::rules_out(format, &badge));
+            let unfit_formats: BTreeSet<usize> = unfit.map(|(number, _)| number).collect();
+            if badge.sites.is_empty() && unfit_formats.is_empty() {
+                holder.card = self.table.either(holder.card, times);
             } else {
-                let is_own_card = badge.kind() == BadgeKind::Card && !badge.spare;
-                let usable = if is_own_card { self.table.without(valid, replaced) } else { valid };
-                holder.card = self.table.either(holder.card, usable);
+                holder.limited_cards.push(LimitedCard { times, sites: badge.sites, unfit_formats });
             }
         }
         holder
@@ -135,8 +169,8 @@ impl Numbers {
             return right;
         }
         let table = &mut self.table;
-        let limited = holder.limited_cards.iter().filter(|(_, sites)| sites.contains(&door.site));
-        let card = limited.fold(holder.card, |all, (times, _)| table.either(all, *times));
+        let limited = holder.limited_cards.iter().filter(|card| card.works_at(door));
+        let card = limited.fold(holder.card, |all, card| table.either(all, card.times));
         let alone = table.either(card, holder.pin_alone);
         let alone = table.without(alone, door.pin);
         let with_pin = table.both(card, holder.pin);
@@ -159,13 +193,12 @@ impl Numbers {
 }
 
 impl Timeline {
-    /// `rules`: those that cover the door. `readers`: the devices that open it.
-    pub fn door(&mut self, numbers: &mut Numbers, state: &State, id: &DeviceId, rules: &[&AccessRule], readers: &[&Device]) -> Door {
+    /// `rules`: those that cover the door. `openers`: the devices that open it.
+    pub fn door(&mut self, numbers: &mut Numbers, state: &State, id: &DeviceId, rules: &[&AccessRule], openers: &[&Device]) -> Door {
         let site = id.site();
         let device = state.device(id);
         let enforced: Vec<_> = policies::at_door(state, PolicyMode::Enforce, id).collect();
-        let is_entry = |reader: &&&Device| reader.direction.or_else(|| device?.direction) != Some(Direction::Out);
-        let entries: Vec<&&Device> = readers.iter().filter(is_entry).collect();
+        let entries = readers::entries(state, id, openers);
         let unlock = unlock_schedule(state, id);
         let unlocked = unlock.map_or(Times::NEVER, |unlock| self.schedule(&mut numbers.table, state, &unlock.schedule, &site, false));
         let is_pin_required = !entries.is_empty() && entries.iter().all(|reader| reader.requires_pin);
@@ -180,6 +213,7 @@ impl Timeline {
             policies: enforced.iter().map(|policy| policy.name.clone()).collect(),
             id: enforced.iter().any(|policy| tells_doors_apart(policy)).then(|| id.clone()),
             has_reader: !entries.is_empty(),
+            formats: readers::formats(state, &entries).into_iter().map(|format| numbers.of_format(format)).collect(),
             pin: if is_pin_required { Times::ALWAYS } else { pin },
             two_people,
             unlocked,

@@ -183,12 +183,13 @@ pub(super) fn blocked_person(state: &State, target: &BlockTarget, at: Timestamp)
 }
 
 /// The number of the card or plate with this id. Records have no numbers, so one that no one has any more is made up from its id.
+/// No card format has its first letter, so every reader counts as reading it.
 fn number(today: &State, id: &str) -> Arc<str> {
     let mut listed = lookup::listing(today, id).flat_map(|person| &person.cards);
     let known = listed.find(|card| BadgeKind::Card.id_of(card).as_deref() == Some(id)).or_else(|| today.badges.declared.get(id)?.number());
     known.cloned().unwrap_or_else(|| {
         let digits = id.get(id.len().saturating_sub(8)..).and_then(|digits| u32::from_str_radix(digits, 16).ok());
-        digits.unwrap_or_default().to_string().into()
+        format!("x{}", digits.unwrap_or_default()).into()
     })
 }
 

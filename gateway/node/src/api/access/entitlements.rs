@@ -14,6 +14,7 @@ use spalla_engine::core::local_time;
 use spalla_engine::doors::restrictions;
 use spalla_engine::doors::rules::policies::is_granted;
 use spalla_engine::doors::rules::{self, Decision};
+use spalla_engine::evaluator::readers::DoorFormats;
 use spalla_shared::id::{DeviceId, PersonId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::time_zone::WallTime;
@@ -35,6 +36,7 @@ struct Found {
     rule: Option<Arc<str>>,
     policy: Option<Arc<str>>,
     pass_until: Option<Timestamp>,
+    has_unreadable_cards: bool,
 }
 
 pub fn routes() -> Routes {
@@ -60,9 +62,10 @@ async fn people_of_door(
             let denial = restrictions::find_denial(&mesh, holder, &door, at);
             decisions.push((holder, denial.map_or(Decision::NoRule, |rule| Decision::Denied { rule })));
         }
+        let formats = DoorFormats::of(&mesh);
         let mut rows: Vec<Found> = Vec::new();
         for (person, decision) in decisions {
-            rows.extend(find(&passes, (person, &door), decision, at, || titles::person(&mesh, person)));
+            rows.extend(find(&passes, &formats, (person, &door), decision, at, || titles::person(&mesh, person)));
         }
         name_visitors(&app, &principal, rows.iter_mut().map(|row| &mut row.listed).collect());
         let listed = page(&app, rows, &query, |row| Entitlement { person: row.listed.clone(), ..describe(&mesh, row) })?;
@@ -88,12 +91,13 @@ async fn doors_of_person(
             passes.entry((person.id.clone(), door)).or_default().extend(times);
         }
         let sites = principal.sites(&mesh, Verb::View);
+        let formats = DoorFormats::of(&mesh);
         let of_rules = rules::rules_of(&mesh, person).flat_map(|rule| rules::doors_of(&mesh, rule));
         let doors: BTreeSet<&DeviceId> = of_rules.chain(passes.keys().map(|(_, door)| door)).collect();
         for door in doors.into_iter().filter(|door| sites.contains(Some(&door.site()))) {
             let at = time(&app, &mesh, &query, door)?;
             let decision = rules::decide(&mesh, &person.id, door, at);
-            rows.extend(find(&passes, (&person.id, door), decision, at, || titles::door(&mesh, door)));
+            rows.extend(find(&passes, &formats, (&person.id, door), decision, at, || titles::door(&mesh, door)));
         }
     }
     let listed = page(&app, rows, &query, |row| describe(&app.group.state().read(), row))?;
@@ -136,6 +140,7 @@ fn passes(app: &App, is_wanted: impl Fn(&str, &DeviceId) -> bool) -> Passes {
 /// `None`: neither a rule nor a pass is about the person and the door.
 fn find(
     passes: &Passes,
+    formats: &DoorFormats,
     (person, door): (&PersonId, &DeviceId),
     decision: Decision,
     at: Timestamp,
@@ -143,6 +148,8 @@ fn find(
 ) -> Option<Found> {
     let granted = passes.get(&(person.clone(), door.clone()));
     let pass_until = granted.into_iter().flatten().filter(|times| times.contains(&at)).map(|times| times.end).max();
+    let has_right = matches!(decision, Decision::Allowed { .. } | Decision::OutsideSchedule { .. });
+    let has_unreadable_cards = has_right && granted.is_none() && formats.shut_out(person.as_str(), door, at);
     let (verdict, rule, policy) = match decision {
         Decision::Denied { rule } => (AccessVerdict::Denied, Some(rule), None),
         Decision::Allowed { rule } => (AccessVerdict::Allowed, Some(rule), None),
@@ -151,7 +158,8 @@ fn find(
         Decision::OutsideSchedule { rule } => (AccessVerdict::OutsideSchedule, Some(rule), None),
         Decision::NoRule => granted.map(|_| (AccessVerdict::OutsideSchedule, None, None))?,
     };
-    Some(Found { listed: listed(), person: person.clone(), door: door.clone(), verdict, rule, policy, pass_until })
+    let verdict = if has_unreadable_cards { AccessVerdict::Denied } else { verdict };
+    Some(Found { listed: listed(), person: person.clone(), door: door.clone(), verdict, rule, policy, pass_until, has_unreadable_cards })
 }
 
 fn describe(mesh: &State, row: &Found) -> Entitlement {
@@ -166,6 +174,7 @@ fn describe(mesh: &State, row: &Found) -> Entitlement {
         rule: row.rule.as_ref().map(|name| titles::rule(mesh, name)),
         policy: row.policy.as_ref().map(|name| titles::titled(name, mesh.policy(name).map(|policy| policy.description()))),
         pass_until: row.pass_until.map(Into::into),
+        has_unreadable_cards: row.has_unreadable_cards,
     }
 }
 
@@ -203,6 +212,7 @@ fn page(
         for row in rows.iter_mut().filter(|row| site.as_ref().is_none_or(|site| *site == row.door.site())) {
             if restrictions::find_block(&state, Some(&*row.person), None).is_some() {
                 row.verdict = AccessVerdict::Blocked;
+                row.has_unreadable_cards = false;
             }
         }
     }

@@ -40,8 +40,12 @@ struct Trail {
 }
 
 async fn list(app: App, principal: Principal, ListPassages { query }: ListPassages) -> Result<Page<PassageRow>, ApiError> {
+    find(&app, &principal, &query).await
+}
+
+pub(super) async fn find(app: &App, principal: &Principal, query: &PassageQuery) -> Result<Page<PassageRow>, ApiError> {
     let (limit, cursors) = (pagination::limit(query.limit), cursors(query.after.as_deref())?);
-    let mut wanted = filter(&app, &principal, &query)?;
+    let mut wanted = filter(app, principal, query)?;
     let own = GroupId::of_site(&app.config.site);
     let mut filters = [None, None];
     let oldest = AuditFilter { group: Some(own.clone()), after_seq: Some(0), limit: 1, ..AuditFilter::default() };
@@ -70,12 +74,12 @@ async fn list(app: App, principal: Principal, ListPassages { query }: ListPassag
         let sees_numbers = principal.decide(&mesh, Verb::People, &Place::Everywhere).is_ok();
         records
             .iter()
-            .map(|record| PassageRow { number: number(&app, &mesh, record).filter(|_| sees_numbers), ..row(&mesh, record) })
+            .map(|record| PassageRow { number: number(app, &mesh, record).filter(|_| sees_numbers), ..row(&mesh, record) })
             .collect()
     };
     for (passage, record) in rows.iter_mut().zip(&records) {
         if record.known_action() == Some(AuditAction::Note) {
-            describe_opening_by_hand(&app, record, passage).await?;
+            describe_opening_by_hand(app, record, passage).await?;
         }
     }
     let (opened, filters): (Vec<usize>, Vec<AuditFilter>) =
@@ -84,9 +88,9 @@ async fn list(app: App, principal: Principal, ListPassages { query }: ListPassag
         let decision = &records[index];
         rows[index].opening_problem = results.iter().find_map(|result| problem_of_entry(result.fields(), &decision.group, decision.index));
     }
-    name_visitors(&app, &principal, rows.iter_mut().filter_map(|row| row.person.as_mut()).collect());
+    name_visitors(app, principal, rows.iter_mut().filter_map(|row| row.person.as_mut()).collect());
     let total = total.max(rows.len());
-    Ok(pagination::page(&app, rows, total, next))
+    Ok(pagination::page(app, rows, total, next))
 }
 
 fn filter(app: &App, principal: &Principal, query: &PassageQuery) -> Result<DecisionFilter, ApiError> {
@@ -171,6 +175,7 @@ fn row(mesh: &State, record: &AuditRow) -> PassageRow {
             .or_else(|| text(data.person.id()))
             .map(|holder| titles::person(mesh, holder.strip_prefix("user:").unwrap_or(&holder))),
         badge: [data.badge, data.credential_id, data.number_id].iter().find_map(|id| text(id.as_deref())),
+        is_spare: data.is_spare,
         number: None,
         opened_for: None,
         opening_problem: None,

@@ -19,7 +19,7 @@ use spalla_engine::state::pending_change::Change;
 use spalla_engine::{Command, State};
 use spalla_shared::id::{Actor, PersonId};
 use spalla_shared::resource::policy::PolicyMode;
-use spalla_shared::resource::{self, ResourceKey, ResourceKind};
+use spalla_shared::resource::{self, BadgeKind, Resource, ResourceKey, ResourceKind};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use tokio::sync::Semaphore;
@@ -37,10 +37,11 @@ async fn show(
     PreviewAccess { query, body: Yaml(text) }: PreviewAccess,
 ) -> Result<Read<AccessPreview>, ApiError> {
     let (by, delete) = (principal.actor.clone(), query.delete.clone());
+    let keeps_pins = query.keep_pins;
     work_out(app, by, query, move |mesh| match &delete {
         Some(_) if !text.trim().is_empty() => Err(ApiError::invalid("give documents or `delete`, not both")),
         Some(resource) => deletion(mesh, resource),
-        None => declaration(mesh, &principal, &text),
+        None => declaration(mesh, &principal, &text, keeps_pins),
     })
     .await
 }
@@ -76,14 +77,18 @@ async fn work_out(
     .await
 }
 
-fn declaration(mesh: &State, principal: &Principal, text: &str) -> Result<Change, ApiError> {
+fn declaration(mesh: &State, principal: &Principal, text: &str, keeps_pins: bool) -> Result<Change, ApiError> {
     let mut resources = resource::read(text).map_err(crate::api::resources::apply::unreadable)?;
+    let is_pin = |resource: &Resource| matches!(resource, Resource::Badge(badge) if badge.kind() == BadgeKind::Pin);
+    let mut pins: Vec<Resource> = resources.extract_if(.., |resource| keeps_pins && is_pin(resource)).collect();
+    pins.retain(|pin| matches!(pin, Resource::Badge(badge) if mesh.declared_badge(&badge.id()).is_none()));
     spalla_library::add_missing(mesh, &mut resources)?;
     // The command has what the gateway adds, such as the rules of a time zone.
-    match validation::deploy(mesh, resources.clone(), principal.actor.clone())? {
-        Command::Deploy { resources, .. } => Ok(Change::Resources(resources)),
-        _ => Ok(Change::Resources(resources)),
+    if let Command::Deploy { resources: complete, .. } = validation::deploy(mesh, resources.clone(), principal.actor.clone())? {
+        resources = complete;
     }
+    resources.extend(pins);
+    Ok(Change::Resources(resources))
 }
 
 fn deletion(mesh: &State, text: &str) -> Result<Change, ApiError> {

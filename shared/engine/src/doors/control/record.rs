@@ -40,6 +40,7 @@ pub(crate) fn in_trail(
         door: Some(door.as_str().into()),
         presented_at: Some(context.state.date_of_event(presentation.at)),
         badge: presentation.badge.clone(),
+        is_spare: presentation.badge.as_deref().and_then(|id| context.state.declared_badge(id)).is_some_and(|badge| badge.spare),
         number_id: presentation.number_id.clone().filter(|id| presentation.badge.as_ref() != Some(id)),
         passage: (evidence == Some(Evidence::InDoubt)).then(|| PASSAGE_IN_DOUBT.into()),
         direction: is_entry.map(|enters| presence::direction_name(enters).into()),

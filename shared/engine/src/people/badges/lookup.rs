@@ -233,7 +233,7 @@ pub fn unfit_readers<'a>(state: &'a State, card: &'a str) -> impl Iterator<Item 
     readers.filter(move |reader| format_of(state, &reader.id).is_some_and(|format| !format.has_card(card)))
 }
 
-fn format_of<'a>(state: &'a State, reader: &DeviceId) -> Option<&'a CardFormats> {
+pub(crate) fn format_of<'a>(state: &'a State, reader: &DeviceId) -> Option<&'a CardFormats> {
     let own = state.devices.get(reader).and_then(|known| known.device.card_format.as_ref());
     own.or_else(|| state.sites.get(reader.site().as_str())?.card_format.as_ref())
 }

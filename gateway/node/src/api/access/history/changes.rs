@@ -32,6 +32,7 @@ pub(super) async fn describe(app: &App, mesh: &State, records: &[AuditRow]) -> R
             kind: resource.kind.as_str().into(),
             resource: title(mesh, &resource, record),
             is_new: record.fields().get(IS_NEW).is_some(),
+            is_spare: record.fields().get("spare") == Some(&Value::Bool(true)),
             keys,
         });
     }
@@ -77,7 +78,7 @@ fn what(mesh: &State, record: &AuditRow) -> (ResourceKey, Vec<ChangedKey>) {
     (resource, keys)
 }
 
-/// A badge is known by its holder.
+/// A badge is known by its holder, and a spare card that was taken back by the one who had it.
 fn title(mesh: &State, ResourceKey { kind, name }: &ResourceKey, record: &AuditRow) -> Titled {
     match kind {
         ResourceKind::Person => titles::person(mesh, name),
@@ -89,7 +90,8 @@ fn title(mesh: &State, ResourceKey { kind, name }: &ResourceKey, record: &AuditR
         ResourceKind::Policy => titled(name, mesh.policy(name).map(|policy| policy.description())),
         ResourceKind::Badge => {
             let data = record.fields();
-            let holder = data.get("holder").or_else(|| data.get(CHANGES)?.get("holder")?.get("from")).and_then(Value::as_str);
+            let earlier = data.get(CHANGES).and_then(|changes| changes.get("holder")?.get("from"));
+            let holder = [data.get("holder"), earlier].into_iter().flatten().filter_map(Value::as_str).find(|holder| !holder.is_empty());
             Titled { id: name.to_string(), title: holder.map_or_else(|| name.to_string(), |holder| titles::person(mesh, holder).title) }
         }
         _ => titled(name, None),

@@ -5,15 +5,17 @@ mod export;
 mod passes;
 
 use super::entitlements::{instant, name_visitors};
+use super::passages;
 use super::titles::{self, position};
 use crate::api::{App, Routes, pagination, table_file};
 use crate::auth::Principal;
 use crate::declare::deploy::in_background;
+use spalla_api::access::answers::{PassageQuery, PassageRow};
 use spalla_api::access::history::{
     DoorHistory, DoorHistoryQuery, ExportDoorHistory, PERIOD_DAYS_MAX, PastEntitlement, ShowDoorHistory, TimeRange,
 };
 use spalla_api::content::Raw;
-use spalla_api::{ApiError, Read};
+use spalla_api::{ApiError, PAGE_LEN_MAX, Read};
 use spalla_engine::State;
 use spalla_engine::core::local_time;
 use spalla_engine::core::permission::Place;
@@ -33,6 +35,8 @@ const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 const PERIOD_MS_MAX: i64 = PERIOD_DAYS_MAX.cast_signed() * DAY_MS;
 /// Changes that are listed from after the period, and from the time until its end.
 const CHANGES_MAX: usize = 1_000;
+/// Admissions and refusals in an export, which is built in memory.
+const PASSAGES_MAX: usize = 100_000;
 const RECORDS_PER_QUERY: u32 = 1_000;
 /// The history gets the records of an entry a moment after the state has changed.
 const CATCH_UP_ATTEMPTS: u32 = 40;
@@ -71,9 +75,36 @@ async fn download(app: App, principal: Principal, ExportDoorHistory { site, name
     principal.require_in(&app, &app.group.state().read(), Verb::Export, &Place::Everywhere)?;
     let mut history = work_out(&app, &principal, door.clone(), &query).await?;
     history.people.sort_by_cached_key(place_in_list);
+    let (passed, has_more) = passages_during(&app, &principal, &door, history.period).await?;
     let zone = local_time::of_site(&app.group.state().read(), &door.site());
     table_file::record(&app, principal.actor.clone(), format!("the history of {door}")).await?;
-    export::table().file("door-history", format, export::lines(&history, &zone), |line| line).await
+    export::table().file("door-history", format, export::lines(&history, &passed, has_more, &zone), |line| line).await
+}
+
+/// Newest first, and whether there are older ones.
+async fn passages_during(
+    app: &App,
+    principal: &Principal,
+    door: &DeviceId,
+    period: TimeRange,
+) -> Result<(Vec<PassageRow>, bool), ApiError> {
+    let mut query = PassageQuery {
+        door: Some(door.to_string()),
+        from: Some(period.from.to_string()),
+        until: Some(period.until.to_string()),
+        count: Some(false),
+        limit: Some(PAGE_LEN_MAX),
+        ..PassageQuery::default()
+    };
+    let mut rows = Vec::new();
+    loop {
+        let page = passages::find(app, principal, &query).await?;
+        rows.extend(page.data);
+        query.after = page.next;
+        if query.after.is_none() || rows.len() >= PASSAGES_MAX {
+            return Ok((rows, query.after.is_some()));
+        }
+    }
 }
 
 fn place_in_list(row: &PastEntitlement) -> String {
