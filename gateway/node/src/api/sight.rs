@@ -261,7 +261,7 @@ mod tests {
         state.semantics = spalla_shared::semantics::VERSION;
         let people = ["nora", "gus"].map(|id| format!("{{ kind: person, id: {id}, roles: [ guard ] }}\n---\n")).concat();
         let mut resources = spalla_shared::resource::read(&format!("{people}{{ kind: person, id: dana }}")).unwrap();
-        resources.push(spalla_library::find("spalla/alarm").unwrap().resource().unwrap());
+        resources.push(spalla_library::find("spalla/alarm").unwrap().resource().unwrap().clone());
         spalla_library::add_missing(&state, &mut resources).unwrap();
         let deploy = validation::deploy(&state, resources, Actor::system()).unwrap();
         let event = Event {
