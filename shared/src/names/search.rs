@@ -1,6 +1,6 @@
 //! What somebody types to find a name. The pages filter by the same rules (`names.js`), except that they cannot transliterate.
 
-use super::{fold, is_separator, is_written_without_blanks};
+use super::{fold, is_separator, is_written_without_blanks, transcription};
 use crate::search_text::folded;
 use icu_normalizer::DecomposingNormalizerBorrowed;
 use std::cell::OnceCell;
@@ -105,7 +105,7 @@ impl<'t> RecordText<'t> {
 struct Readings {
     /// In its own script. `ü` is `u` in the first, and `ue` in a second.
     own: Vec<String>,
-    transliterated: Option<String>,
+    transliterated: Vec<String>,
 }
 
 impl Readings {
@@ -119,17 +119,20 @@ impl Readings {
     fn of(text: &str) -> Self {
         let text = fold(text);
         if text.is_ascii() {
-            return Self { own: vec![text.replace(is_separator, " ")], transliterated: None };
+            return Self { own: vec![text.replace(is_separator, " ")], transliterated: Vec::new() };
         }
         let spelled_out = [('ä', "ae"), ('ö', "oe"), ('ø', "oe"), ('ü', "ue"), ('å', "aa")];
         let spelled_out = spelled_out.into_iter().fold(text.clone(), |text, (letter, letters)| text.replace(letter, letters));
         let mut own = vec![without_marks(&text), without_marks(&spelled_out)];
         own.dedup();
-        let transliterated = (!own[0].is_ascii()).then(|| {
-            let mut latin = any_ascii::any_ascii(&own[0]).to_ascii_lowercase();
+        let in_latin = |text: &String| {
+            let mut latin = any_ascii::any_ascii(text).to_ascii_lowercase();
             latin.retain(|letter| letter == ' ' || letter.is_ascii_alphanumeric());
             latin
-        });
+        };
+        let foreign = Some(&own[0]).filter(|text| !text.is_ascii());
+        let national = foreign.and_then(|text| transcription::national(text));
+        let transliterated = foreign.into_iter().chain(&national).map(in_latin).collect();
         Self { own, transliterated }
     }
 }

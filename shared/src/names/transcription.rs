@@ -34,6 +34,15 @@ pub(super) fn transcriptions(name: &str) -> BTreeSet<String> {
     all
 }
 
+/// As Greece and Bulgaria write it, if the text has their letters. Both differ from a transliteration letter by letter.
+pub(super) fn national(text: &str) -> Option<String> {
+    let write = match text.chars().find(|letter| matches!(letter, 'α'..='ω' | 'а'..='я'))? {
+        'α'..='ω' => from_greek,
+        _ => from_bulgarian,
+    };
+    Some(text.upper_case().split(' ').map(write).collect::<Vec<_>>().join(" "))
+}
+
 /// Bulgaria's regulation on personal documents departs from table B in these letters.
 fn from_bulgarian(word: &str) -> String {
     let word = word.strip_suffix("ИЯ").map_or_else(|| word.to_owned(), |stem| format!("{stem}IA"));

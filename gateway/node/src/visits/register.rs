@@ -133,11 +133,13 @@ impl Register {
         groups.any(|group| group.state().read().credential(&id).is_some_and(|credential| credential.revoked_at.is_some()))
     }
 
-    /// Whether a block keeps the visitor of a journey out.
+    /// Whether a block or a denying rule keeps the visitor of a journey out.
     pub fn is_blocked(&self, visit: &Visit) -> bool {
         let has_block =
             |state: &State| conditions::block(state, visit).or_else(|| blocks::find(state, None, visit.credential.as_deref())).is_some();
-        visit.journey.is_some() && self.sites.iter().chain([&self.mesh]).any(|group| has_block(&group.state().read()))
+        let now = self.mesh.time_of_day().now;
+        let is_denied = !visit.state.has_ended() && conditions::is_kept_out(&self.mesh.state().read(), visit, now);
+        is_denied || visit.journey.is_some() && self.sites.iter().chain([&self.mesh]).any(|group| has_block(&group.state().read()))
     }
 
     /// What the kind of a visit has against its visitor, and the paper that is missing. Only the building knows.

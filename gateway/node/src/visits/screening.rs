@@ -58,7 +58,7 @@ fn resembling_blocks(state: &State, visitor: &Visitor, journey: &Journey) -> Vec
     state.all_blocks().filter(resembles).map(namesakes::entry).collect()
 }
 
-/// What the visits of a blocked visitor say about them.
+/// What is known of somebody who is blocked: from their visits, or as a declared person.
 pub(super) struct BlockedVisitor {
     id: PersonId,
     names: BTreeSet<Arc<str>>,
@@ -70,6 +70,7 @@ impl BlockedVisitor {
     pub fn of(state: &State, block: &Block) -> Option<Self> {
         let BlockTarget::Person(id) = &block.target else { return None };
         let mut blocked = Self { id: id.clone(), names: BTreeSet::new(), emails: BTreeSet::new() };
+        blocked.names.extend(state.person(id).map(|person| person.name.clone()).filter(|name| !name.is_empty()));
         for visit in state.kept_journeys(id, |_, journey| journey.visitor_id == *id) {
             blocked.names.insert(visit.visitor.name.clone());
             blocked.emails.extend(visit.visitor.email.as_deref().map(str::to_lowercase));
@@ -83,5 +84,25 @@ impl BlockedVisitor {
         let has_address = || visitor.email.as_ref().is_some_and(|email| self.emails.contains(&email.to_lowercase()));
         let has_name = || self.names.iter().any(|name| Screened::new(name).has_words_of(&Screened::new(&visitor.name)));
         journey.visitor_id != self.id && (has_name() || has_address())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use spalla_engine::declare::validation;
+    use spalla_engine::flow_test::World;
+    use spalla_shared::id::Actor;
+
+    #[test]
+    fn a_visitor_with_the_name_of_a_blocked_employee_resembles_them() {
+        let mut world = World::new(Timestamp(0));
+        let people = spalla_shared::resource::read("{ kind: person, id: e17, name: Sam Okafor }").unwrap();
+        world.apply(validation::deploy(&world.state, people, Actor::system()).unwrap()).reply.unwrap();
+        let target = BlockTarget::person("e17");
+        let block = Block { id: "1".into(), target, reason: "theft".into(), by: Actor::system(), at: Timestamp(0), site: "hq".into() };
+        let blocked = BlockedVisitor::of(&world.state, &block).unwrap();
+        let resembles = |name: &str| blocked.resembles(&Visitor { name: name.into(), ..Visitor::default() }, &Journey::default());
+        assert_eq!(["OKAFOR, Sam", "Kim Lee"].map(resembles), [true, false]);
     }
 }

@@ -40,9 +40,18 @@ pub fn find_block<'a>(state: &'a State, holder: Option<&str>, medium: Option<&st
     })
 }
 
-/// The name of a rule that denies the door to somebody whose id, address or user name the holder of a pass is.
+/// The people whose restrictions bind the holder of a pass: it is their id, address or user name, or a visitor who has given their address.
+pub fn binding<'a>(state: &'a State, holder: &str) -> Vec<&'a Person> {
+    let mut people = state.people_behind(holder);
+    for visit in state.kept_journeys(holder, |_, journey| journey.visitor_id.as_str() == holder) {
+        people.extend(state.people_with_address_of(&visit));
+    }
+    people
+}
+
+/// The name of a rule that denies the door to one of the people of [`binding`].
 pub fn find_denial(state: &State, holder: &str, door: &DeviceId, at: Timestamp) -> Option<Arc<str>> {
-    state.people_behind(holder).into_iter().find_map(|person| rules::find_denial(state, person, door, at))
+    binding(state, holder).into_iter().find_map(|person| rules::find_denial(state, person, door, at))
 }
 
 /// Whether the holder of a credential has left, under whichever name it was issued.

@@ -26,6 +26,8 @@ pub use super::undo::{ACTIONS, resource_of};
 pub struct Answer {
     /// All who had a right at some time of the period.
     pub people: BTreeMap<PersonId, Entitled>,
+    /// When a block or a denying rule kept a person out, also with a pass.
+    pub kept_out: BTreeMap<PersonId, Periods>,
     /// When a schedule unlocked the door for everybody.
     pub unlocked: Periods,
     /// When the door demanded a PIN.
@@ -186,6 +188,13 @@ impl Past {
         }
         self.people_evaluated_from.insert(id.clone(), self.at);
         let holder = numbers.holder(state, state.people.get(id), |badge| blocks::find(state, None, Some(badge)).is_some());
+        let is_blocked = blocks::find(state, Some(id.as_str()), None).is_some();
+        let restricted = if is_blocked { Times::ALWAYS } else { numbers.denial(&holder, door) };
+        let restricted = numbers.table.both(restricted, times);
+        if restricted != Times::NEVER {
+            let kept_out = self.answer.kept_out.entry(id.clone()).or_default();
+            *kept_out = kept_out.combine(Operation::Either, numbers.table.periods(restricted));
+        }
         let right = self.timeline.right(numbers, state, (&holder, id.as_str()), (&*door, &self.id));
         let right = numbers.table.both(right, times);
         if right == Times::NEVER {
@@ -193,7 +202,7 @@ impl Past {
         }
         let entitled = self.answer.people.entry(id.clone()).or_default();
         entitled.rules.extend(numbers.allowing_rules(&holder, door, right));
-        if blocks::find(state, Some(id.as_str()), None).is_none() {
+        if !is_blocked {
             let entry = numbers.entry(right, &holder, door);
             entitled.could_enter = entitled.could_enter.combine(Operation::Either, numbers.table.periods(entry));
         }

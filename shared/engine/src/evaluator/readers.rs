@@ -47,10 +47,11 @@ pub(super) fn entries<'a>(state: &State, door: &DeviceId, readers: &[&'a Device]
     readers.iter().copied().filter(|reader| reader.direction.or(of_door) != Some(Direction::Out)).collect()
 }
 
-/// Empty: any card can be read, because one of the readers has no format, or there is no reader.
+/// Beside a reader with a format of its own, one without is for codes or plates. Empty: any card can be read.
 pub(super) fn formats<'a>(state: &'a State, readers: &[&Device]) -> Vec<&'a CardFormats> {
-    let all: Option<Vec<&'a CardFormats>> = readers.iter().map(|reader| lookup::format_of(state, &reader.id)).collect();
-    all.unwrap_or_default()
+    let has_own_formats = readers.iter().any(|reader| reader.card_format.is_some());
+    let for_cards = readers.iter().filter(|reader| reader.card_format.is_some() || !has_own_formats);
+    for_cards.filter_map(|reader| lookup::format_of(state, &reader.id)).collect()
 }
 
 pub(super) fn rules_out(format: &CardFormats, badge: &Badge) -> bool {

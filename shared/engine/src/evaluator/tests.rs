@@ -6,6 +6,7 @@ use super::readers::DoorFormats;
 use crate::command::{BlockCommand, Command};
 use crate::declare::{references, validation};
 use crate::doors::control::PRESENTED_EVENT;
+use crate::doors::restrictions;
 use crate::fixture::event;
 use crate::record::RecordBody;
 use crate::state::block::{Block, BlockTarget};
@@ -186,6 +187,7 @@ fn a_card_format_shuts_out_only_those_whose_cards_it_cannot_read() {
     make(&mut mesh, "{ kind: person, id: nina, cards: [ '260-700116' ] }");
     make(&mut mesh, "{ kind: person, id: paul, cards: [ '260-700117', '123.4567' ] }");
     make(&mut mesh, "{ kind: person, id: cem, department: Ward, cards: [ 'staff7' ] }");
+    make(&mut mesh, "{ kind: device, id: hq/ward-codes, profile: reader, opens: hq/ward }");
     let text =
         "{ kind: device, id: hq/ward-reader, profile: reader, opens: hq/ward, card_format: { encoding: wiegand-26, facility: 123 } }";
     let preview = preview_of(&mesh.state, text);
@@ -302,6 +304,9 @@ fn a_restriction_of_a_person_holds_for_a_pass_under_any_of_their_names() {
             mesh.answer_ok(mesh.effect(), &format!(r#"{{"credentialId":"{credential}","token":"t"}}"#));
             let is_admitted = admitted(&mesh.state, "ward", mesh.at.plus(HOUR_MS)).contains("cem");
             assert_eq!(is_admitted, restriction == "none", "{holder}: {restriction}");
+            let past = Past::new(mesh.state.clone(), DeviceId::new("hq/ward"), mesh.at..mesh.at.plus(HOUR_MS)).finish();
+            let is_kept_out = restrictions::binding(&mesh.state, holder).iter().any(|person| past.kept_out.contains_key(&person.id));
+            assert_eq!(is_kept_out, ["block", ban].contains(&restriction), "{holder}: {restriction}");
         }
     }
 }

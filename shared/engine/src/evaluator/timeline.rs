@@ -178,6 +178,12 @@ impl Numbers {
         table.both(right, usable)
     }
 
+    /// When a rule denies the door to the holder.
+    pub fn denial(&mut self, holder: &Holder, door: &Door) -> Times {
+        let denials = holder.rules.iter().filter_map(|number| door.rules.get(number)).filter(|(_, is_denial)| *is_denial);
+        denials.fold(Times::NEVER, |all, (times, _)| self.table.either(all, *times))
+    }
+
     /// The names of the holder's rules that allow the door at some of these times.
     pub fn allowing_rules(&mut self, holder: &Holder, door: &Door, times: Times) -> Vec<Arc<str>> {
         let mut names = Vec::new();
@@ -234,14 +240,10 @@ impl Timeline {
         (holder, person): (&Holder, &str),
         (door, id): (&Door, &DeviceId),
     ) -> Times {
+        let (mut allowed, denied) = (Times::NEVER, numbers.denial(holder, door));
         let Numbers { table, rule_names, .. } = numbers;
-        let (mut allowed, mut denied) = (Times::NEVER, Times::NEVER);
         for number in &holder.rules {
-            let Some((mut times, is_denial)) = door.rules.get(number).copied() else { continue };
-            if is_denial {
-                denied = table.either(denied, times);
-                continue;
-            }
+            let Some((mut times, false)) = door.rules.get(number).copied() else { continue };
             for policy in door.policies.iter().filter_map(|name| state.policies.get(name)) {
                 if let Some((rule, person)) = state.access_rule(&rule_names[*number]).zip(state.people.get(person)) {
                     let objected = self.objections.times(table, state, policy, (rule, person, id));

@@ -182,6 +182,14 @@ pub fn block<'a>(state: &'a State, visit: &Visit) -> Option<&'a Block> {
     visit.journey.iter().map(|journey| &journey.visitor_id).chain(declared).find_map(|id| blocks::find(state, Some(id), None))
 }
 
+/// Whether the visitor has given the address of somebody who is kept out at each entrance of the pass.
+pub fn is_kept_out(state: &State, visit: &Visit, at: Timestamp) -> bool {
+    let Some(pass) = visit.journey.as_ref().and_then(|journey| journey.pass.as_ref()) else { return false };
+    let doors = if pass.entrances.is_empty() { &pass.rooms } else { &pass.entrances };
+    let people = state.people_with_address_of(visit);
+    !doors.is_empty() && doors.iter().all(|door| restrictions::find(state, &people, door, at).is_some())
+}
+
 /// A kind that this group does not know lets no one in.
 fn kind_of<'a>(state: &'a State, visit: &Visit) -> Result<Option<&'a KindOfVisit>, Obstacle> {
     let name = visit.journey.as_ref().and_then(|journey| journey.visit_kind.as_deref());

@@ -95,7 +95,8 @@ fn walk_in(context: &mut ApplyContext, id: &InstanceId, booking: &Booking, (proo
     let visit = new_visit(context, id, booking, &booking.terms)?;
     check_building(context.state, &visit)?;
     let known = recognition::visit_at_arrival(context.state, booking, context.time_of_day());
-    let id = match known {
+    let is_another = |visit: &Visit| proof == Proof::Staff && recognition::may_be_namesake(context.state.rules(), visit, &booking.visitor);
+    let id = match known.filter(|(_, visit)| !is_another(visit)) {
         Some((known, _)) => known.clone(),
         None => {
             conditions::obstacle(context.state, &visit, context.time_of_day()).map_or(Ok(()), Err)?;

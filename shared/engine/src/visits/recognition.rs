@@ -119,6 +119,11 @@ pub fn visit_at_arrival<'a>(state: &'a State, booking: &'a Booking, now: Timesta
     today.iter().all(|(_, other)| !are_two_people(rules, &due.1.visitor, &other.visitor)).then_some(due)
 }
 
+/// Whether somebody whom a desk registers may be another person than the visitor of `visit`, who has arrived already.
+pub(super) fn may_be_namesake(rules: Rules, visit: &Visit, visitor: &Visitor) -> bool {
+    rules.compares_names_in_own_script() && visit.state.is_present() && !have_common_detail(rules, &visit.visitor, visitor)
+}
+
 /// Of several visits, the one that somebody comes for who arrives `now`: one that has begun, else the nearest one of this day.
 pub fn due_visit<'a>(
     state: &State,

@@ -218,6 +218,22 @@ fn of_two_namesakes_in_one_company_the_one_with_that_host_checks_in() {
 }
 
 #[test]
+fn a_desk_that_registers_the_name_of_somebody_who_is_there_adds_a_visit_unless_a_detail_is_the_same() {
+    let address = Some("tom@example.org");
+    for (first, second, count) in [(None, None, 2), (None, address, 2), (address, None, 2), (address, address, 1)] {
+        let mut groups = groups();
+        for (id, email) in [("first", first), ("second", second)] {
+            let visitor = Visitor { name: "Tom Lee".into(), email: email.map(Into::into), ..Visitor::default() };
+            let booking = Booking { visitor, ..booking("", VisitKind::WalkIn, groups.site.at, HOUR) };
+            let by = Actor::user("rita");
+            apply(&mut groups.site, VisitCommand::WalkIn { id: id.into(), booking, proof: Proof::Staff, is_id_checked: false, by })
+                .unwrap();
+        }
+        assert_eq!(groups.site.state.open_journeys().count(), count, "{first:?}, {second:?}");
+    }
+}
+
+#[test]
 fn somebody_who_fits_the_invitations_of_two_people_is_taken_for_neither() {
     let kim = |email: Option<&str>, company: Option<&str>| Visitor {
         name: "Kim Lee".into(),

@@ -34,7 +34,7 @@ pub(super) fn similar_departments(declared: &DeclaredResources, people: &[Planne
     let others = declared.people.iter().filter(|person| !ids.contains(&person.id));
     let mut spellings: BTreeMap<String, BTreeMap<String, &str>> = BTreeMap::new();
     for name in stated().chain(others).filter_map(|person| person.department.as_deref()) {
-        spellings.entry(name.to_lowercase()).or_default().insert(name.to_ascii_lowercase(), name);
+        spellings.entry(spalla_shared::search_text::folded(name)).or_default().insert(name.to_ascii_lowercase(), name);
     }
     let similar = spellings.into_values().filter(|names| names.len() > 1);
     ListRemark::of(ListRemarkKind::SimilarDepartments, similar.map(|names| Vec::from_iter(names.into_values()).join(" / ")))

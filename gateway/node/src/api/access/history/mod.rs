@@ -19,6 +19,7 @@ use spalla_api::{ApiError, PAGE_LEN_MAX, Read};
 use spalla_engine::State;
 use spalla_engine::core::local_time;
 use spalla_engine::core::permission::Place;
+use spalla_engine::doors::restrictions;
 use spalla_engine::evaluator::past::{self, Answer, Past};
 use spalla_engine::evaluator::periods::{Operation, Periods};
 use spalla_history::{AuditFilter, AuditRow, HistoryError};
@@ -126,11 +127,14 @@ async fn work_out(app: &App, principal: &Principal, door: DeviceId, query: &Door
     if records.is_empty() && !mesh.has_device(&door) {
         return Err(ApiError::not_found(format!("there is no door `{door}`; list devices with `spalla device list`")));
     }
-    let Answer { people: mut entitled, unlocked, pin, two_people } = answer;
+    let Answer { people: mut entitled, kept_out, unlocked, pin, two_people } = answer;
     let passes = passes::at_door(app, &door, &period).await.map_err(internal)?;
     for (holder, times) in &passes {
+        let bound_by = if kept_out.is_empty() { Vec::new() } else { restrictions::binding(&mesh, holder) };
+        let restricted = bound_by.iter().filter_map(|person| kept_out.get(&person.id));
+        let times = restricted.fold(times.clone(), |times, restricted| times.combine(Operation::Without, restricted));
         let could_enter = &mut entitled.entry(holder.clone()).or_default().could_enter;
-        *could_enter = could_enter.combine(Operation::Either, times);
+        *could_enter = could_enter.combine(Operation::Either, &times);
     }
     let mut people = Vec::new();
     for (id, found) in &entitled {

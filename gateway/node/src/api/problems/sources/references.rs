@@ -92,7 +92,8 @@ name: hr
 version: 1
 base: https://hr.example.com
 feeds:
-  staff: &feed { every: PT5M, request: { path: /u }, records: '.[]', map: ., deleted: .gone, full_sync_every: P1D, into: person }
+  staff: &feed
+    { every: PT5M, request: { path: /u }, records: '.[]', map: ., deleted: .gone, full_sync_every: P1D, into: person, max_deletions_percent: 10 }
   contractors: *feed
 ---
 { kind: connection, name: hr, connector: hr, feeds: [ staff, contractors ], roles: { Security: [ guard ], Staff: [ host ] } }
