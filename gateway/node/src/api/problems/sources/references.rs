@@ -134,7 +134,7 @@ feeds:
         let mut mesh = State::new(spalla_shared::id::GroupId::mesh());
         for declared in resource::read(text).unwrap() {
             match declared {
-                resource::Resource::Person(person) => _ = mesh.people.insert(person.id.clone(), person),
+                resource::Resource::Person(person) => mesh.people.insert(person.id.clone(), person),
                 resource::Resource::AccessRule(rule) => _ = mesh.access_rules.rules.insert(rule.name.clone(), rule.into()),
                 _ => unreachable!(),
             }
