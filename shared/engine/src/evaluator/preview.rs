@@ -208,8 +208,15 @@ impl<'a> Comparison<'a> {
         if before.access_rules.rules.is_empty() && after.access_rules.rules.is_empty() {
             return Vec::new();
         }
+        let has_same_badges = before.people == after.people && before.badges == after.badges;
         for id in before.people.keys().chain(after.people.keys().filter(|id| !before.people.contains_key(*id))) {
-            let mut sides = self.states.map(|state| self.numbers.holder(state, state.people.get(id), |_| false));
+            let old = self.numbers.holder(before, before.people.get(id), |_| false);
+            let new = if has_same_badges {
+                self.numbers.holder_with_badges_of(after, after.people.get(id), &old)
+            } else {
+                self.numbers.holder(after, after.people.get(id), |_| false)
+            };
+            let mut sides = [old, new];
             if sides.iter().all(|holder| holder.card == Times::NEVER && holder.limited_cards.is_empty() && holder.pin_alone == Times::NEVER)
             {
                 sides.iter_mut().for_each(|holder| holder.card = Times::ALWAYS);

@@ -41,13 +41,15 @@ pub(super) struct Timeline {
     /// By name, building, and whether it holds on holidays as a denial does.
     schedules: BTreeMap<(Arc<str>, SiteId, bool), Times>,
     objections: Objections,
+    /// When any policy objects: by door, and then by the number of the rule and what policies can tell about the person.
+    objected: BTreeMap<DeviceId, BTreeMap<(usize, Traits), Times>>,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Door {
     site: SiteId,
-    /// By the number of the rule: when it applies, and whether it denies.
-    rules: BTreeMap<usize, (Times, bool)>,
+    /// At the number of each of its rules: when that applies, and whether it denies.
+    rules: Vec<Option<(Times, bool)>>,
     pub policies: Vec<Arc<str>>,
     /// Only if a policy can tell it from other doors.
     id: Option<DeviceId>,
@@ -81,6 +83,12 @@ pub(super) struct LimitedCard {
     sites: Vec<SiteId>,
     /// The numbers of the card formats that cannot read it.
     unfit_formats: BTreeSet<usize>,
+}
+
+impl Door {
+    fn rule(&self, number: usize) -> Option<(Times, bool)> {
+        *self.rules.get(number)?
+    }
 }
 
 impl LimitedCard {
@@ -121,6 +129,20 @@ impl Numbers {
 
     /// `is_blocked` gets the id of a badge. `None`, and whoever has left, has no rule.
     pub fn holder(&mut self, state: &State, person: Option<&Person>, is_blocked: impl Fn(&str) -> bool) -> Holder {
+        let mut holder = self.without_badges(state, person);
+        if let Some(person) = person.filter(|person| person.is_active()) {
+            self.add_badges(&mut holder, state, person, is_blocked);
+        }
+        holder
+    }
+
+    /// The same person in a state that has the same people and badges.
+    pub fn holder_with_badges_of(&mut self, state: &State, person: Option<&Person>, known: &Holder) -> Holder {
+        let Holder { rules, employed, traits, .. } = self.without_badges(state, person);
+        Holder { rules, employed, traits, limited_cards: known.limited_cards.clone(), ..*known }
+    }
+
+    fn without_badges(&mut self, state: &State, person: Option<&Person>) -> Holder {
         let never = Times::NEVER;
         let mut holder = Holder {
             rules: Vec::new(),
@@ -136,6 +158,11 @@ impl Numbers {
         holder.rules = state.index.rules.rules_of(person).into_iter().map(|name| self.of_rule(name)).collect();
         holder.employed = last_day::end(state, person).map_or(Times::ALWAYS, |end| self.table.during(start..end));
         holder.traits = Traits::of(state, person);
+        holder
+    }
+
+    fn add_badges(&mut self, holder: &mut Holder, state: &State, person: &Person, is_blocked: impl Fn(&str) -> bool) {
+        let (never, start) = (Times::NEVER, self.table.window.start);
         let badges = lookup::of_person(state, &person.id);
         // A spare card replaces the own ones everywhere, also if it is blocked or suspended itself.
         let lent_until = badges.iter().filter(|(_, badge)| badge.is_lent(start)).map(|(_, badge)| badge.ends_at()).max();
@@ -160,7 +187,6 @@ impl Numbers {
                 holder.limited_cards.push(LimitedCard { times, sites: badge.sites, unfit_formats });
             }
         }
-        holder
     }
 
     /// The part of a right that the holder can use.
@@ -180,16 +206,16 @@ impl Numbers {
 
     /// When a rule denies the door to the holder.
     pub fn denial(&mut self, holder: &Holder, door: &Door) -> Times {
-        let denials = holder.rules.iter().filter_map(|number| door.rules.get(number)).filter(|(_, is_denial)| *is_denial);
-        denials.fold(Times::NEVER, |all, (times, _)| self.table.either(all, *times))
+        let denials = holder.rules.iter().filter_map(|number| door.rule(*number)).filter(|(_, is_denial)| *is_denial);
+        denials.fold(Times::NEVER, |all, (times, _)| self.table.either(all, times))
     }
 
     /// The names of the holder's rules that allow the door at some of these times.
     pub fn allowing_rules(&mut self, holder: &Holder, door: &Door, times: Times) -> Vec<Arc<str>> {
         let mut names = Vec::new();
         for number in &holder.rules {
-            if let Some((own, false)) = door.rules.get(number)
-                && self.table.both(*own, times) != Times::NEVER
+            if let Some((own, false)) = door.rule(*number)
+                && self.table.both(own, times) != Times::NEVER
             {
                 names.push(self.rule_names[*number].clone());
             }
@@ -215,7 +241,7 @@ impl Timeline {
         });
         let mut door = Door {
             site: site.clone(),
-            rules: BTreeMap::new(),
+            rules: Vec::new(),
             policies: enforced.iter().map(|policy| policy.name.clone()).collect(),
             id: enforced.iter().any(|policy| tells_doors_apart(policy)).then(|| id.clone()),
             has_reader: !entries.is_empty(),
@@ -227,7 +253,9 @@ impl Timeline {
         };
         for rule in rules {
             let times = self.rule(&mut numbers.table, state, rule, &site);
-            door.rules.insert(numbers.of_rule(&rule.name), (times, rule.deny));
+            let number = numbers.of_rule(&rule.name);
+            door.rules.resize(door.rules.len().max(number + 1), None);
+            door.rules[number] = Some((times, rule.deny));
         }
         door
     }
@@ -243,12 +271,19 @@ impl Timeline {
         let (mut allowed, denied) = (Times::NEVER, numbers.denial(holder, door));
         let Numbers { table, rule_names, .. } = numbers;
         for number in &holder.rules {
-            let Some((mut times, false)) = door.rules.get(number).copied() else { continue };
-            for policy in door.policies.iter().filter_map(|name| state.policies.get(name)) {
-                if let Some((rule, person)) = state.access_rule(&rule_names[*number]).zip(state.people.get(person)) {
-                    let objected = self.objections.times(table, state, policy, (rule, person, id));
-                    times = table.without(times, objected);
-                }
+            let Some((mut times, false)) = door.rule(*number) else { continue };
+            if !door.policies.is_empty() {
+                let of_door = self.objected.entry(id.clone()).or_default();
+                let objected = *of_door.entry((*number, holder.traits.clone())).or_insert_with(|| {
+                    let Some((rule, person)) = state.access_rule(&rule_names[*number]).zip(state.people.get(person)) else {
+                        return Times::NEVER;
+                    };
+                    door.policies.iter().filter_map(|name| state.policies.get(name)).fold(Times::NEVER, |all, policy| {
+                        let own = self.objections.times(table, state, policy, (rule, person, id));
+                        table.either(all, own)
+                    })
+                });
+                times = table.without(times, objected);
             }
             allowed = table.either(allowed, times);
         }
