@@ -101,6 +101,7 @@ feeds:
 
     async fn declare(text: &str) -> Arc<LocalGroup> {
         let group = LocalGroup::new(1, &[]);
+        group.change(|mesh| mesh.semantics = spalla_shared::semantics::VERSION);
         let command = validation::deploy(&group.state().read(), resource::read(text).unwrap(), Actor::system()).unwrap();
         group.propose(command).await.unwrap().reply.unwrap();
         group
