@@ -62,7 +62,10 @@ const FIRST_PERSON: &str = "/people?limit=1";
 async fn mesh_with_a_new_gateway() -> Mesh {
     let mut mesh = Mesh::start(PROGRAM, &["hq"]).await;
     let people: Vec<String> = (0..PEOPLE).map(|number| format!("{{ kind: person, id: p{number}, name: Person {number} }}")).collect();
-    mesh.nodes[0].api.declare(&people.join("\n---\n")).await;
+    // On a slow machine, one request for all would exceed its timeout.
+    for some in people.chunks(250) {
+        mesh.nodes[0].api.declare(&some.join("\n---\n")).await;
+    }
     let new = mesh.add_gateway(0, "plant", &["--site", "plant"]).await;
     mesh.nodes[new].start();
     mesh
