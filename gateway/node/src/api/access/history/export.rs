@@ -56,7 +56,7 @@ pub(super) fn lines(history: &DoorHistory, passages: &[PassageRow], has_more: bo
     for row in &history.people {
         let rules = row.rules.iter().map(|rule| rule.title.as_str());
         let details =
-            rules.chain(row.by_pass.then_some("pass")).chain(row.has_left.then_some("has left since")).collect::<Vec<_>>().join("; ");
+            rules.chain(row.by_pass.then_some("pass")).chain(row.has_left.then_some("deactivated since")).collect::<Vec<_>>().join("; ");
         lines.extend(row.could_enter.iter().map(|range| during(range, line("could enter", &row.person, &details))));
         if row.could_enter.is_empty() {
             lines.push(line("had a right, but was blocked or had no valid badge or PIN", &row.person, &details));
