@@ -65,14 +65,19 @@ async function addZigbeeDoor(id, title) {
   await hospital.addDevice(`${id}-reader`, `Reader at ${title}`, "card-reader", id);
 }
 
+/**
+ * The page is long, and must not be read while it is still arriving.
+ * @param {string} button
+ */
+const preview = (button) => Promise.all([page.waitForEvent("load"), page.press(button)]);
+
 /** @param {string[]} rows */
 async function readExport(rows) {
   const text = ["\ufeffActive Worker Roster", "Run on 1/8/2027", "", HEADER, ...rows].join("\r\n");
   await page.follow("People", page.locator("nav"));
   await page.follow("Import people");
   await page.setInputFiles("#file", { name: "roster.csv", mimeType: "text/csv", buffer: Buffer.from(text) });
-  await page.press("Read the file");
-  await page.locator("#import-statuses").waitFor();
+  await preview("Read the file");
 }
 
 test("the export goes in as it is, once the company's own columns and status words have a meaning", async () => {
@@ -87,7 +92,7 @@ test("the export goes in as it is, once the company's own columns and status wor
     await page.getByLabel(label, { exact: true }).selectOption({ label: choice });
   }
   await page.selectOption("#role", "");
-  await page.press("Update the preview");
+  await preview("Update the preview");
   assert.match(await page.innerText("#import-comes"), /Nina Reyes\s+000101\s+nina.reyes@mercy.example[^]*Abel Sotelo\s+000102[^]*Ben Okafor.*[^]*2040-04-03/);
   assert.match(await page.innerText("#import-inactive"), /Eva Lund/);
   await page.save("import");
