@@ -17,6 +17,7 @@ pub mod changed_people;
 pub mod changes;
 pub mod civil_clock;
 pub mod connection_alarm;
+mod counters;
 pub mod credential;
 pub mod declared_people;
 mod device;
@@ -27,6 +28,7 @@ pub mod effect;
 pub mod emergency;
 pub mod ended_visits;
 pub mod ending;
+mod event_memory;
 pub mod feed;
 mod flow;
 pub mod gain;
@@ -40,8 +42,10 @@ pub mod journey;
 pub mod ledger;
 pub mod lineage;
 mod listener_index;
+mod mesh_mirror;
 pub mod monitor;
 pub mod muster;
+mod node;
 mod organisation;
 pub mod outbox;
 pub mod pending_change;
@@ -71,8 +75,12 @@ pub mod watch_list;
 pub mod watched_reading;
 pub mod work_item;
 
+pub use counters::Counters;
 pub use device::{Attachment, DeviceState, Outage};
+pub use event_memory::{DedupeEntry, EarlyEvent, PartialMatch};
 pub use flow::{Flow, RemovedFlow};
+pub use mesh_mirror::MeshMirror;
+pub use node::Node;
 pub use timer::{Timer, TimerKind};
 
 use crate::legacy::Rules;
@@ -119,7 +127,6 @@ use spalla_shared::connector::{Connection, Connector};
 use spalla_shared::device::Profile;
 use spalla_shared::envelope::{self, DecodeError};
 use spalla_shared::erasure::Erasure;
-use spalla_shared::event::Event;
 use spalla_shared::flow::plan::{FlowKey, Plan};
 use spalla_shared::id::{
     AreaName, CredentialId, DeviceId, EffectId, GrantId, GroupId, InstanceId, NodeId, PersonId, RoleName, SiteId, WorkItemId,
@@ -127,7 +134,6 @@ use spalla_shared::id::{
 use spalla_shared::resource::{Area, Client, FlowSettings, Monitor, Organisation, Policy, Printer, Role, Site};
 use spalla_shared::semantics;
 use spalla_shared::time::Timestamp;
-use spalla_shared::value::Value;
 use spalla_shared::webhook::Webhook;
 use staged_deploy::StagedDeploy;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -377,77 +383,6 @@ pub struct State {
 
 fn is_zero<N: Default + PartialEq>(number: &N) -> bool {
     *number == N::default()
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Node {
-    pub site: SiteId,
-    pub boot: u64,
-    pub version: Arc<str>,
-    /// Base URL of its API, if it accepts remote connections.
-    pub api: Option<Arc<str>>,
-    pub up_at: Timestamp,
-}
-
-/// A set of events that a `schedule.on.all` has received so far.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct PartialMatch {
-    /// One per filter; `None` until an event matches it.
-    pub events: Vec<Option<Value>>,
-    /// Values of the correlation keys, set by the events received so far.
-    pub keys: BTreeMap<Arc<str>, Value>,
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct EarlyEvent {
-    pub event: Event,
-    /// Index of its log entry: instances that started later do not receive it.
-    pub index: u64,
-    /// Size of its data, see [`spalla_shared::value::Value::size`].
-    pub size: u32,
-    /// Instances that have received it: each does so only once.
-    pub consumed_by: BTreeSet<InstanceId>,
-    pub expires_at: Timestamp,
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct DedupeEntry {
-    pub expires_at: Timestamp,
-    /// The instance that a `start` created.
-    pub instance: Option<InstanceId>,
-}
-
-/// In a site group: what it knows of the mesh group.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct MeshMirror {
-    /// The `declared_index` of the mesh group that the mirrored resources correspond to.
-    pub mirrored_index: u64,
-    /// When the mesh group was last reachable, by the clock of this group.
-    pub last_contact_at: Option<Timestamp>,
-    /// How long after that the site group may decide access.
-    pub lease_ms: u64,
-}
-
-impl MeshMirror {
-    /// Whether the offline lease has not expired.
-    pub fn has_lease(&self, now: Timestamp) -> bool {
-        self.last_contact_at.is_some_and(|at| now.since(at) <= self.lease_ms)
-    }
-}
-
-/// Totals since the group was created; equal on all replicas.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Counters {
-    pub started: u64,
-    pub completed: u64,
-    pub faulted: u64,
-    pub cancelled: u64,
-    pub late_results: u64,
-    pub duplicate_events: u64,
-    pub dropped_events: u64,
-    pub rejected: u64,
-    pub opening_attempts: u64,
-    pub opening_unknown: u64,
 }
 
 impl State {
