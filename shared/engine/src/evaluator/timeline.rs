@@ -269,26 +269,40 @@ impl Timeline {
         (door, id): (&Door, &DeviceId),
     ) -> Times {
         let (mut allowed, denied) = (Times::NEVER, numbers.denial(holder, door));
-        let Numbers { table, rule_names, .. } = numbers;
         for number in &holder.rules {
-            let Some((mut times, false)) = door.rule(*number) else { continue };
-            if !door.policies.is_empty() {
-                let of_door = self.objected.entry(id.clone()).or_default();
-                let objected = *of_door.entry((*number, holder.traits.clone())).or_insert_with(|| {
-                    let Some((rule, person)) = state.access_rule(&rule_names[*number]).zip(state.people.get(person)) else {
-                        return Times::NEVER;
-                    };
-                    door.policies.iter().filter_map(|name| state.policies.get(name)).fold(Times::NEVER, |all, policy| {
-                        let own = self.objections.times(table, state, policy, (rule, person, id));
-                        table.either(all, own)
-                    })
-                });
-                times = table.without(times, objected);
-            }
-            allowed = table.either(allowed, times);
+            let Some((times, false)) = door.rule(*number) else { continue };
+            let objected = self.objected(numbers, state, *number, (holder, person), (door, id));
+            let times = numbers.table.without(times, objected);
+            allowed = numbers.table.either(allowed, times);
         }
-        let allowed = table.without(allowed, denied);
-        table.both(allowed, holder.employed)
+        let allowed = numbers.table.without(allowed, denied);
+        numbers.table.both(allowed, holder.employed)
+    }
+
+    /// When a policy of the door objects to what the rule with this number allows.
+    fn objected(
+        &mut self,
+        numbers: &mut Numbers,
+        state: &State,
+        rule: usize,
+        (holder, person): (&Holder, &str),
+        (door, id): (&Door, &DeviceId),
+    ) -> Times {
+        if door.policies.is_empty() {
+            return Times::NEVER;
+        }
+        let (known, key) = (self.objected.entry(id.clone()).or_default(), (rule, holder.traits.clone()));
+        if let Some(times) = known.get(&key) {
+            return *times;
+        }
+        let Some((rule, person)) = state.access_rule(&numbers.rule_names[rule]).zip(state.people.get(person)) else { return Times::NEVER };
+        let mut times = Times::NEVER;
+        for policy in door.policies.iter().filter_map(|name| state.policies.get(name)) {
+            let own = self.objections.times(&mut numbers.table, state, policy, (rule, person, id));
+            times = numbers.table.either(times, own);
+        }
+        known.insert(key, times);
+        times
     }
 
     fn rule(&mut self, table: &mut Table, state: &State, rule: &AccessRule, site: &SiteId) -> Times {
