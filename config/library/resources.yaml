@@ -1,5 +1,5 @@
 # What the flows of the library use besides the other files in `config`: copy what you need, and change the names to yours.
-# gateway/docs/library.md says which flow needs what.
+# gateway/docs/reference/library.md says which flow needs what.
 
 # Keys and assets that are lent: one pool for each kind, one unit for each piece.
 kind: pool

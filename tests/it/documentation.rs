@@ -2,6 +2,7 @@
 
 mod document;
 mod error_codes;
+mod guides;
 mod reader;
 mod reference;
 mod rules;

@@ -274,10 +274,10 @@ mod tests {
             let cell = |text: &str| text.replace('|', "\\|");
             let _ = writeln!(table, "| `{}` | {severity} | {} | {} |", code.name, cell(code.title), cell(code.help));
         }
-        let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/flow-check.md");
+        let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/flow-check.md");
         if std::env::var_os("WRITE_DOCS").is_some() {
             std::fs::write(&path, &table).expect("written");
         }
-        assert_eq!(std::fs::read_to_string(&path).expect("docs/flow-check.md"), table);
+        assert_eq!(std::fs::read_to_string(&path).expect("docs/reference/flow-check.md"), table);
     }
 }

@@ -82,7 +82,7 @@ pub enum FlowCommand {
     ///
     /// With --inject-faults, each scenario is repeated with faults: every effect fails, times out and is duplicated, and the flow is
     /// cancelled, suspended and failed over at every step. Afterwards no resource may stay allocated, no door may open twice and no
-    /// instance may hang. gateway/docs/scenarios.md describes the scenario format.
+    /// instance may hang. gateway/docs/reference/scenarios.md describes the scenario format.
     /// Exit codes: 0 passed, 1 failed, 2 invalid file.
     Test(test::TestArgs),
 }

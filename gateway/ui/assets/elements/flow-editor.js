@@ -149,7 +149,7 @@ export class FlowEditor extends HTMLElement {
   finding(finding) {
     const { severity, code, line, column } = finding;
     const item = banner(severity === "error" ? "bad" : "warn", sentenceOf(finding));
-    item.append(element("a", { href: `/help/flow-check#${code}`, target: "_blank" }, this.text("manual")));
+    item.append(element("a", { href: `/help/reference/flow-check#${code}`, target: "_blank" }, this.text("manual")));
     if (line) item.prepend(element("button", { type: "button", className: "small", onclick: () => this.go(line - 1, column - 1) }, `${this.text("line")} ${line}`));
     return item;
   }

@@ -1,7 +1,7 @@
 //! Renders a page of the manual. Its links are written for the repository: each gets the address at which this program has the file, or
 //! becomes plain text.
 
-use super::manual::{self, CONTENTS, EXAMPLES};
+use super::manual::{self, CONTENTS, EXAMPLES, REFERENCE};
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,8 +15,8 @@ pub enum Api {
 pub fn render(page: &str, text: &str, api: Api) -> String {
     let parsed = parse(text);
     let mut anchors: BTreeSet<String> = parsed.iter().filter_map(heading_anchor).map(str::to_owned).collect();
-    // A section that a guide leaves to its page in the reference keeps its address: that leads to the link to the section.
-    let moved_to = format!("/help/reference/{page}#");
+    // A section that a guide leaves to the reference keeps its address: that leads to the link to the section.
+    let is_guide = !page.starts_with(REFERENCE);
     let mut events = Vec::new();
     // Links cannot be nested, so one flag is enough.
     let mut is_in_plain_link = false;
@@ -27,7 +27,8 @@ pub fn render(page: &str, text: &str, api: Api) -> String {
                     is_in_plain_link = true;
                     continue;
                 };
-                if let Some(anchor) = address.strip_prefix(&moved_to)
+                if is_guide
+                    && let Some(anchor) = anchor_in_reference(&address)
                     && anchors.insert(anchor.to_owned())
                 {
                     events.push(Event::InlineHtml(format!("<span id=\"{anchor}\"></span>").into()));
@@ -46,6 +47,12 @@ pub fn render(page: &str, text: &str, api: Api) -> String {
     pulldown_cmark::html::push_html(&mut html, events.into_iter());
     // A keyboard can scroll only what it can reach.
     add_row_anchors(&html).replace("<pre>", "<pre tabindex=\"0\">").replace("<table>", "<table tabindex=\"0\">")
+}
+
+/// The anchor of an address that leads to a section of the reference.
+fn anchor_in_reference(address: &str) -> Option<&str> {
+    let page = address.strip_prefix("/help/")?.strip_prefix(REFERENCE)?;
+    page.split_once('#').map(|(_, anchor)| anchor)
 }
 
 /// Reads Markdown, and gives each heading the anchor that it has at GitHub.

@@ -18,6 +18,8 @@ struct Examples;
 pub const CONTENTS: &str = "README";
 /// The page that lists the files of `config`. It has no file of its own.
 pub const EXAMPLES: &str = "examples";
+/// The folder of the pages with exact rules.
+pub const REFERENCE: &str = "reference/";
 /// The last part of the contents. Help still has its pages under their addresses, but does not lead to them.
 const CONTRIBUTORS: &str = "\n## For contributors\n";
 
@@ -32,8 +34,8 @@ const READERS: [(&[Verb], &str); 13] = [
     (&[Verb::Open], "For guards"),
     (&[Verb::Lockdown], "For guards"),
     (&[Verb::Devices], "For site engineers"),
-    (&[Verb::Flows], "For flow authors"),
-    (&[Verb::Connections], "For flow authors"),
+    (&[Verb::Flows], "For process owners"),
+    (&[Verb::Connections], "For integrators"),
     (&[Verb::Start], "For reception"),
     (&[Verb::Audit], "For auditors"),
     (&[Verb::View, Verb::Invite], "For reception"),
@@ -72,6 +74,12 @@ pub fn text(page: &str) -> Option<String> {
         return Some(list_examples());
     }
     String::from_utf8(Docs::get(&format!("{page}.md"))?.data.into_owned()).ok()
+}
+
+/// The page in the reference that has taken the place of `page`, whose address may be in bookmarks.
+pub fn successor(page: &str) -> Option<String> {
+    let moved = format!("{REFERENCE}{page}");
+    if text(page).is_none() && text(&moved).is_some() { Some(moved) } else { None }
 }
 
 /// A picture or a document that pages link to, with its media type.

@@ -16,7 +16,8 @@ const RELEASED_PAGES: &str = "\
 ";
 
 fn render_page(page: &str, api: Api) -> String {
-    render(page, &manual::text(page).expect("a page"), api)
+    let page = manual::successor(page).unwrap_or_else(|| page.to_owned());
+    render(&page, &manual::text(&page).expect("a page"), api)
 }
 
 /// The values of an attribute, such as `href="`.
@@ -33,7 +34,8 @@ fn is_served(address: &str, pages: &BTreeMap<String, String>) -> bool {
     let (file, anchor) = address.split_once('#').unwrap_or((address, ""));
     let path = if file == "/help" { Some(CONTENTS) } else { file.strip_prefix("/help/") };
     let Some(path) = path else { return false };
-    match pages.get(path) {
+    let page = manual::successor(path).unwrap_or_else(|| path.to_owned());
+    match pages.get(&page) {
         Some(html) => anchor.is_empty() || html.contains(&format!(" id=\"{anchor}\"")),
         None => manual::attachment(path).is_some() || path.strip_prefix("examples/").and_then(manual::example).is_some(),
     }
@@ -115,7 +117,7 @@ fn the_pages_of_the_last_release_keep_their_addresses() {
 #[test]
 fn the_contents_lead_to_all_pages_for_users_and_to_no_other() {
     let contents = render(CONTENTS, &manual::contents_for("").others, Api::Gateway);
-    let ready_flows = render_page("library", Api::Gateway);
+    let ready_flows = render_page("reference/library", Api::Gateway);
     for page in manual::pages() {
         let list = if page.starts_with("library/") { &ready_flows } else { &contents };
         assert_eq!(list.contains(&format!("href=\"/help/{page}\"")), !manual::is_for_contributors(&page), "{page}");
@@ -127,7 +129,7 @@ fn the_contents_lead_to_all_pages_for_users_and_to_no_other() {
 #[test]
 fn the_contents_begin_with_the_guides_for_the_role_of_the_reader() {
     use Verb::{Approve, Audit, Devices, Export, Flows, Invite, Kiosk, Lockdown, Open, Passes, People, Start, View, Watchlist};
-    let roles: [(&[Verb], &str); 11] = [
+    let roles: [(&[Verb], &str); 12] = [
         (&Verb::ALL, "operations.md"),
         (&[View, People], "access.md"),
         (&[View, Start, Approve, Passes, Open, Lockdown, Watchlist], "guards.md"),
@@ -136,7 +138,8 @@ fn the_contents_begin_with_the_guides_for_the_role_of_the_reader() {
         (&[Approve, Invite], "hosts.md"),
         (&[Kiosk], "visits.md"),
         (&[View, Approve, Devices], "devices.md"),
-        (&[View, Start, Approve, Flows], "flows.md"),
+        (&[View, Start, Approve, Flows], "builder.md"),
+        (&[View, Verb::Connections], "connectors.md"),
         (&[View, Audit, Export], "records.md"),
         (&[Approve], "requests.md"),
     ];

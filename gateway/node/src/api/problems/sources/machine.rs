@@ -25,7 +25,7 @@ const CLOUD: ProblemKind =
 const HEARTBEAT: ProblemKind = ProblemKind::warning("heartbeat-failing", Verb::Mesh, "/help/problems#a-single-gateway");
 const EXPORT: ProblemKind = ProblemKind::notice("export-needed", Verb::Export, "/help/operations#how-long-history-is-kept");
 const HISTORY_ROOM: ProblemKind = ProblemKind::warning("history-does-not-fit", Verb::Mesh, "/help/operations#how-long-history-is-kept");
-const READINGS: ProblemKind = ProblemKind::serious("readings-not-kept", Verb::Mesh, "/help/monitors#kept-readings", 300);
+const READINGS: ProblemKind = ProblemKind::serious("readings-not-kept", Verb::Mesh, "/help/reference/monitors#kept-readings", 300);
 const PLAIN_MQTT: ProblemKind = ProblemKind::notice("plain-mqtt", Verb::Mesh, "/help/security");
 
 pub const SOURCE: Source = Source {
