@@ -165,7 +165,7 @@ async fn openapi_documents_every_route(node: &Node) {
                 "/api/v1/links/{token}/attachments" | "/api/v1/links/{token}/attachments/{file}" => 404,
                 // The login page shows them; this mesh has no logo.
                 "/api/v1/organisation/brand" => 200,
-                "/api/v1/organisation/logo" if method == "get" => 404,
+                "/api/v1/organisation/logo" | "/api/v1/organisation/picture" if method == "get" => 404,
                 "/api/v1/guests/{token}" => 404,
                 "/api/v1/guests/{token}/signature" => 415,
                 "/api/v1/safe/{token}" if method == "get" => 404,

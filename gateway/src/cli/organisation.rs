@@ -47,7 +47,8 @@ pub async fn run(client: &Client, command: OrganisationCommand, json: bool) -> R
             return Ok(print(client, &body, &body.data, json));
         }
         OrganisationCommand::Set { title, visits_kept_days, leavers_kept_days } => {
-            client.call(ChangeOrganisation { body: OrganisationChange { title, visits_kept_days, leavers_kept_days } }).await?
+            let body = OrganisationChange { title, visits_kept_days, leavers_kept_days, colour: None };
+            client.call(ChangeOrganisation { body }).await?
         }
         OrganisationCommand::Logo { file: Some(file), .. } => {
             let bytes = std::fs::read(&file).map_err(|error| usage_error(format!("{}: {error}", file.display())))?;

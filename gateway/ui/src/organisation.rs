@@ -41,7 +41,7 @@ async fn save(client: Client, Form(form): Form<OrganisationForm>) -> Result<Resp
     // What is not a number is refused like any other value outside the range.
     let days = |text: &str| if text.trim().is_empty() { 0 } else { text.trim().parse().unwrap_or(u32::MAX) };
     let (visits_kept_days, leavers_kept_days) = (Some(days(&form.visits_kept_days)), form.leavers_kept_days.as_deref().map(days));
-    let body = OrganisationChange { title: Some(form.title.clone()), visits_kept_days, leavers_kept_days };
+    let body = OrganisationChange { title: Some(form.title.clone()), visits_kept_days, leavers_kept_days, colour: None };
     match client.call(ChangeOrganisation { body }).await {
         Ok(_) => Ok(saved()),
         Err(refusal) if refusal.status == 401 => Err(refusal.into()),

@@ -1,4 +1,4 @@
-//! The settings of the whole mesh: the name and logo of the organisation, its retention periods, the mail server, single
+//! The settings of the whole mesh: the name and brand of the organisation, its retention periods, the mail server, single
 //! sign-on and backups.
 
 use super::Declaration;
@@ -19,7 +19,7 @@ const VISITS_KEPT_DAYS: RangeInclusive<u32> = 1..=3_650;
 /// At least a month, so that a wrong deactivation is noticed before cards and roles are lost.
 const LEAVERS_KEPT_DAYS: RangeInclusive<u32> = 30..=3_650;
 const BACKUPS_KEPT: RangeInclusive<u32> = 1..=365;
-/// Largest logo, bytes: it is one log entry together with the other settings.
+/// Largest logo or picture, bytes: both are one log entry together with the other settings.
 pub const LOGO_SIZE_MAX: usize = 256 * 1024;
 /// Characters of a title, a sender or a user name.
 const TEXT_LEN_MAX: usize = 200;
@@ -37,6 +37,12 @@ pub struct Organisation {
     /// See [`Picture`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub logo: Option<Arc<str>>,
+    /// `#rrggbb`, on what visitors see.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub colour: Option<Arc<str>>,
+    /// A wide photo that greets visitors. See [`Picture`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub picture: Option<Arc<str>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub visits_kept_days: Option<u32>,
     /// 0: until they are deleted by hand.
@@ -155,6 +161,8 @@ impl Organisation {
         Self {
             title: self.title.or(current.title),
             logo: self.logo.or(current.logo),
+            colour: self.colour.or(current.colour),
+            picture: self.picture.or(current.picture),
             visits_kept_days: self.visits_kept_days.or(current.visits_kept_days),
             leavers_kept_days: self.leavers_kept_days.or(current.leavers_kept_days),
             mail: self.mail.or(current.mail),
@@ -165,7 +173,11 @@ impl Organisation {
     }
 
     pub fn logo_picture(&self) -> Option<Picture> {
-        Picture::from_file(Picture::decode(self.logo.as_deref()?)?.bytes)
+        read_picture(self.logo.as_deref()?)
+    }
+
+    pub fn welcome_picture(&self) -> Option<Picture> {
+        read_picture(self.picture.as_deref()?)
     }
 
     pub fn check(&self) -> Result<(), SettingError> {
@@ -177,13 +189,10 @@ impl Organisation {
             let (min, max) = LEAVERS_KEPT_DAYS.into_inner();
             return refuse("leavers_kept_days", format!("must be from {min} to {max}, or 0 to keep them"));
         }
-        match (&self.logo, self.logo_picture()) {
-            (Some(_), None) => return refuse("logo", "is not a picture; use PNG, JPEG, WebP or SVG"),
-            (_, Some(logo)) if logo.bytes.len() > LOGO_SIZE_MAX => {
-                let (size, max) = (logo.bytes.len().div_ceil(1024), LOGO_SIZE_MAX / 1024);
-                return refuse("logo", format!("has {size} KiB, but at most {max} KiB are allowed; make the picture smaller"));
-            }
-            _ => {}
+        self.logo.as_deref().map_or(Ok(()), |logo| check_picture("logo", logo))?;
+        self.picture.as_deref().map_or(Ok(()), |picture| check_picture("picture", picture))?;
+        if !self.colour.as_deref().is_none_or(is_colour) {
+            return refuse("colour", "must be `#` and six hexadecimal digits, e.g. `#0b6e4f`");
         }
         if self.single_sign_on.as_ref().is_some_and(|provider| !provider.has_safe_issuer()) {
             return refuse("single_sign_on.issuer", "must be an address that begins with `https://`");
@@ -316,6 +325,23 @@ impl MailEncryption {
     }
 }
 
+fn read_picture(text: &str) -> Option<Picture> {
+    Picture::from_file(Picture::decode(text)?.bytes)
+}
+
+fn check_picture(key: &'static str, text: &str) -> Result<(), SettingError> {
+    let Some(picture) = read_picture(text) else { return refuse(key, "is not a picture; use PNG, JPEG, WebP or SVG") };
+    if picture.bytes.len() > LOGO_SIZE_MAX {
+        let size = picture.bytes.len().div_ceil(1024);
+        return refuse(key, format!("has {size} KiB, but at most {} KiB are allowed; make the picture smaller", LOGO_SIZE_MAX / 1024));
+    }
+    Ok(())
+}
+
+fn is_colour(text: &str) -> bool {
+    text.strip_prefix('#').is_some_and(|digits| digits.len() == 6 && digits.bytes().all(|digit| digit.is_ascii_hexdigit()))
+}
+
 fn is_host_name(text: &str) -> bool {
     let is_label = |label: &str| !label.is_empty() && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte));
     text.len() <= HOST_LEN_MAX && text.split('.').all(is_label)
@@ -349,6 +375,11 @@ mod tests {
         }
         assert_eq!(refused(r#"{"logo": "data:image/png;base64,PGh0bWw+"}"#), Some("logo"), "HTML that is called a picture");
         assert_eq!(refused(&format!(r#"{{"logo": "<svg>{}</svg>"}}"#, " ".repeat(LOGO_SIZE_MAX))), Some("logo"));
+        assert_eq!(refused(r##"{"colour": "#0B6e4f", "picture": "<svg/>"}"##), None);
+        assert_eq!(refused(r#"{"picture": "<html/>"}"#), Some("picture"));
+        for colour in ["green", "0b6e4f", "#0b6", "#0b6e4f;", "#0b6e4g"] {
+            assert_eq!(refused(&format!(r#"{{"colour": "{colour}"}}"#)), Some("colour"), "{colour}");
+        }
         for host in ["smtp://example.com", "example.com:25", "a@b", ""] {
             assert_eq!(mail(&format!(r#""host": "{host}""#)), Some("mail.host"), "{host}");
         }

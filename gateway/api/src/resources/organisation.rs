@@ -1,4 +1,4 @@
-//! The name and logo of the organisation, and its retention periods. Name and logo need no login: the login page and passes show them.
+//! The brand of the organisation, and its retention periods. The brand needs no login: the login page and visitors' pages show it.
 
 use crate::Access::{Needs, Public};
 use crate::content::{File, Raw};
@@ -8,7 +8,7 @@ use spalla_shared::verb::Verb;
 use utoipa::{IntoParams, ToSchema};
 
 endpoints! {
-    /// The name and the logo of the organisation. Needs no login.
+    /// The name, logo, colour and picture of the organisation. Needs no login.
     ShowBrand {
         route: GET "/api/v1/organisation/brand",
         response: Read<Brand>,
@@ -22,7 +22,7 @@ endpoints! {
         access: Needs(Verb::View, Scope::Any),
     }
 
-    /// Changes the name of the organisation, or how long visits and leavers are kept.
+    /// Changes the name or the colour of the organisation, or how long visits and leavers are kept.
     ChangeOrganisation {
         route: POST "/api/v1/organisation",
         body: OrganisationChange,
@@ -54,6 +54,31 @@ endpoints! {
         response: Data<OrganisationSettings>,
         access: Needs(Verb::Mesh, Scope::Mesh),
     }
+
+    /// The picture that greets visitors. Needs no login.
+    ShowWelcomePicture {
+        route: GET "/api/v1/organisation/picture",
+        query: LogoQuery,
+        response: Raw,
+        media_types: ["image/*"],
+        errors: { 404: "There is no picture" },
+        access: Public,
+    }
+
+    /// Replaces the picture that greets visitors: PNG, JPEG, WebP or SVG of at most 256 KiB.
+    SetWelcomePicture {
+        route: PUT "/api/v1/organisation/picture",
+        body: File,
+        response: Data<OrganisationSettings>,
+        access: Needs(Verb::Mesh, Scope::Mesh),
+    }
+
+    /// Removes the picture that greets visitors.
+    RemoveWelcomePicture {
+        route: DELETE "/api/v1/organisation/picture",
+        response: Data<OrganisationSettings>,
+        access: Needs(Verb::Mesh, Scope::Mesh),
+    }
 }
 
 /// What every page shows of the organisation.
@@ -63,6 +88,12 @@ pub struct Brand {
     pub title: Option<String>,
     /// Address of the logo; null if there is none. A new logo has a new address.
     pub logo: Option<String>,
+    /// `#rrggbb`, for what visitors see. Left out if none is set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub colour: Option<String>,
+    /// Address of the picture that greets visitors. Left out if there is none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub picture: Option<String>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
@@ -81,6 +112,9 @@ pub struct OrganisationSettings {
 pub struct OrganisationChange {
     /// One line of at most 200 characters; empty: none.
     pub title: Option<String>,
+    /// `#rrggbb`; empty: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub colour: Option<String>,
     /// From 1 to 3650.
     pub visits_kept_days: Option<u32>,
     /// From 30 to 3650, or 0. Whoever left earlier than that is deleted at once.

@@ -1,4 +1,4 @@
-//! The name and logo of the organisation, and how long visits are kept. Name and logo need no login: the login page and passes show them.
+//! The brand of the organisation, and how long visits are kept. The brand needs no login: the login page and visitors' pages show it.
 
 use super::pictures;
 use crate::api::{App, Routes};
@@ -6,13 +6,23 @@ use crate::auth::Principal;
 use crate::declare::deploy;
 use spalla_api::content::{File, Raw};
 use spalla_api::resources::organisation::{
-    Brand, ChangeOrganisation, OrganisationSettings, RemoveLogo, SetLogo, ShowBrand, ShowLogo, ShowOrganisation,
+    Brand, ChangeOrganisation, OrganisationSettings, RemoveLogo, RemoveWelcomePicture, SetLogo, SetWelcomePicture, ShowBrand, ShowLogo,
+    ShowOrganisation, ShowWelcomePicture,
 };
 use spalla_api::{ApiError, Data, Read};
 use spalla_shared::resource::{Organisation, Picture, Resource};
 
 pub fn routes() -> Routes {
-    Routes::default().serve(brand).serve(show).serve(change).serve(logo).serve(set_logo).serve(remove_logo)
+    Routes::default()
+        .serve(brand)
+        .serve(show)
+        .serve(change)
+        .serve(logo)
+        .serve(set_logo)
+        .serve(remove_logo)
+        .serve(picture)
+        .serve(set_picture)
+        .serve(remove_picture)
 }
 
 async fn brand(app: App, _: ShowBrand) -> Result<Read<Brand>, ApiError> {
@@ -33,6 +43,9 @@ async fn change(
         if let Some(title) = change.title.as_deref().map(str::trim) {
             organisation.title = (!title.is_empty()).then(|| title.into());
         }
+        if let Some(colour) = change.colour.as_deref().map(str::trim) {
+            organisation.colour = (!colour.is_empty()).then(|| colour.into());
+        }
         organisation.visits_kept_days = change.visits_kept_days.or(organisation.visits_kept_days);
         organisation.leavers_kept_days = change.leavers_kept_days.or(organisation.leavers_kept_days).filter(|days| *days > 0);
     })
@@ -47,9 +60,7 @@ async fn logo(app: App, ShowLogo { query }: ShowLogo) -> Result<Raw, ApiError> {
 }
 
 async fn set_logo(app: App, principal: Principal, SetLogo { body: File(file) }: SetLogo) -> Result<Data<OrganisationSettings>, ApiError> {
-    let picture =
-        Picture::from_file(file.into()).ok_or_else(|| ApiError::invalid("the logo is not a picture; use PNG, JPEG, WebP or SVG"))?;
-    let logo = picture.encode();
+    let logo = encode("logo", file.into())?;
     update(&app, &principal, |organisation| organisation.logo = Some(logo.as_str().into())).await?;
     Ok(Data { data: settings(&app) })
 }
@@ -57,6 +68,34 @@ async fn set_logo(app: App, principal: Principal, SetLogo { body: File(file) }: 
 async fn remove_logo(app: App, principal: Principal, _: RemoveLogo) -> Result<Data<OrganisationSettings>, ApiError> {
     update(&app, &principal, |organisation| organisation.logo = None).await?;
     Ok(Data { data: settings(&app) })
+}
+
+async fn picture(app: App, ShowWelcomePicture { query }: ShowWelcomePicture) -> Result<Raw, ApiError> {
+    let organisation = app.group.state().read().declared_organisation().cloned().unwrap_or_default();
+    let found = organisation.welcome_picture().ok_or_else(|| ApiError::not_found("the organisation has no picture"))?;
+    Ok(Raw(pictures::response(found, query.version == organisation.picture.as_deref().map(pictures::version))))
+}
+
+async fn set_picture(
+    app: App,
+    principal: Principal,
+    SetWelcomePicture { body: File(file) }: SetWelcomePicture,
+) -> Result<Data<OrganisationSettings>, ApiError> {
+    let encoded = encode("file", file.into())?;
+    update(&app, &principal, |organisation| organisation.picture = Some(encoded.as_str().into())).await?;
+    Ok(Data { data: settings(&app) })
+}
+
+async fn remove_picture(app: App, principal: Principal, _: RemoveWelcomePicture) -> Result<Data<OrganisationSettings>, ApiError> {
+    update(&app, &principal, |organisation| organisation.picture = None).await?;
+    Ok(Data { data: settings(&app) })
+}
+
+/// The text of an uploaded picture for the resource. `subject` names it in a refusal.
+fn encode(subject: &str, file: Vec<u8>) -> Result<String, ApiError> {
+    let found = Picture::from_file(file);
+    let found = found.ok_or_else(|| ApiError::invalid(format!("the {subject} is not a picture; use PNG, JPEG, WebP or SVG")))?;
+    Ok(found.encode())
 }
 
 /// Changes the current settings; what others change at the same time is kept.
@@ -77,7 +116,12 @@ fn settings(app: &App) -> OrganisationSettings {
 }
 
 pub(crate) fn brand_of(state: &spalla_engine::State) -> Brand {
-    let logo = state.declared_organisation().and_then(|organisation| organisation.logo.as_deref());
-    let logo = logo.map(|logo| format!("/api/v1/organisation/logo?version={}", pictures::version(logo)));
-    Brand { title: state.organisation_title().map(str::to_owned), logo }
+    let declared = state.declared_organisation();
+    let address = |name: &str, text: &str| format!("/api/v1/organisation/{name}?version={}", pictures::version(text));
+    Brand {
+        title: state.organisation_title().map(str::to_owned),
+        logo: declared.and_then(|own| own.logo.as_deref()).map(|text| address("logo", text)),
+        colour: declared.and_then(|own| own.colour.as_deref()).map(str::to_owned),
+        picture: declared.and_then(|own| own.picture.as_deref()).map(|text| address("picture", text)),
+    }
 }

@@ -73,10 +73,12 @@ impl Kind for Organisation {
         true
     }
 
-    /// Executors read the logo and the mail server in the state of the mesh group, which every gateway has.
+    /// Executors read the brand and the mail server in the state of the mesh group, which every gateway has.
     fn copy_for_site(&self, _: &Mirror) -> Cow<'_, Self> {
         Cow::Owned(Self {
             logo: None,
+            colour: None,
+            picture: None,
             mail: None,
             single_sign_on: None,
             backups: None,
