@@ -4,6 +4,7 @@
 use super::client::Client;
 use super::documents::Documents;
 use super::error::usage_error;
+use super::names;
 use super::output::{self, Column, cell, outln};
 use anyhow::Result;
 use spalla_api::access::answers::{
@@ -61,7 +62,7 @@ pub enum AccessCommand {
     },
     /// Show which doors a person may open.
     Doors {
-        /// Id of the person.
+        /// Id or full name of the person.
         person: String,
         #[command(flatten)]
         when: When,
@@ -172,7 +173,35 @@ const ENTITLEMENTS: [Column<Entitlement>; 7] = [
     ("PASS UNTIL", |row| cell(&row.pass_until)),
 ];
 
-pub async fn run(client: &Client, command: AccessCommand, json: bool) -> Result<ExitCode> {
+async fn resolve_names(client: &Client, command: &mut AccessCommand) -> Result<()> {
+    if let AccessCommand::Rules { person: Some(person), .. }
+    | AccessCommand::Doors { person, .. }
+    | AccessCommand::Passages(PassageArgs { person: Some(person), .. }) = command
+    {
+        names::resolve_person(client, person).await?;
+    }
+    if let AccessCommand::Members { add, remove, .. } = command {
+        for person in add.iter_mut().chain(remove) {
+            names::resolve_person(client, person).await?;
+        }
+    }
+    if let AccessCommand::Rules { door: Some(door), .. }
+    | AccessCommand::Who { door, .. }
+    | AccessCommand::Passages(PassageArgs { door: Some(door), .. })
+    | AccessCommand::Door { door }
+    | AccessCommand::Hold { door, .. }
+    | AccessCommand::EndHold { door } = command
+    {
+        names::resolve_device(client, door).await?;
+    }
+    if let AccessCommand::Passages(PassageArgs { site: Some(site), .. }) = command {
+        names::resolve_site(client, site).await?;
+    }
+    Ok(())
+}
+
+pub async fn run(client: &Client, mut command: AccessCommand, json: bool) -> Result<ExitCode> {
+    resolve_names(client, &mut command).await?;
     let whole = |limit, after| TitleQuery { search: None, limit, after };
     match command {
         AccessCommand::Rules { person, door } => {

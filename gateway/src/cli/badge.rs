@@ -2,6 +2,7 @@
 
 use super::client::Client;
 use super::login::read_password;
+use super::names;
 use super::output::{self, cell, outln};
 use anyhow::{Context, Result, bail};
 use spalla_api::access::badges::{
@@ -21,12 +22,12 @@ const POLL_INTERVAL: Duration = Duration::from_millis(300);
 pub enum BadgeCommand {
     /// List the cards, number plates and the PIN of a person.
     List {
-        /// Id of the person.
+        /// Id or full name of the person.
         person: String,
     },
     /// Give a person a card or a number plate.
     Give {
-        /// Id of the person.
+        /// Id or full name of the person.
         person: String,
         #[command(flatten)]
         number: Number,
@@ -41,7 +42,7 @@ pub enum BadgeCommand {
     },
     /// Set the PIN of a person. Asks for it, or reads it from standard input.
     Pin {
-        /// Id of the person.
+        /// Id or full name of the person.
         person: String,
         /// The PIN also opens doors without a card.
         #[arg(long)]
@@ -76,13 +77,22 @@ pub struct Number {
 
 #[derive(clap::Args)]
 pub struct Which {
-    /// Id of the person.
+    /// Id or full name of the person.
     person: String,
     /// The number of the card or the plate, `pin`, or the id of the badge.
     badge: String,
 }
 
-pub async fn run(client: &Client, command: BadgeCommand, json: bool) -> Result<ExitCode> {
+pub async fn run(client: &Client, mut command: BadgeCommand, json: bool) -> Result<ExitCode> {
+    match &mut command {
+        BadgeCommand::List { person } | BadgeCommand::Give { person, .. } | BadgeCommand::Pin { person, .. } => {
+            names::resolve_person(client, person).await?;
+        }
+        BadgeCommand::Read { reader } => names::resolve_device(client, reader).await?,
+        BadgeCommand::Lost(which) | BadgeCommand::Suspend(which) | BadgeCommand::Activate(which) | BadgeCommand::End(which) => {
+            names::resolve_person(client, &mut which.person).await?
+        }
+    }
     let (change, done) = match command {
         BadgeCommand::List { person } => return list(client, person, json).await,
         BadgeCommand::Read { reader } => return read(client, &reader, json).await,

@@ -1,6 +1,7 @@
 //! `spalla block add|list|lift|status`: keeps a person, a badge or a pass out, also while a building is cut off.
 
 use super::client::Client;
+use super::names;
 use super::output::{self, Column, cell, outln};
 use anyhow::Result;
 use spalla_api::access::blocks::{AddBlock, BlockQuery, BlockRow, LiftBlock, ListBlocks, ListRevocations, NewBlock, RevocationRow};
@@ -33,7 +34,7 @@ pub enum BlockCommand {
     },
     /// Show which buildings have confirmed the blocks, the deactivation and the lost badges of a person. Exits with 1 if one has not.
     Status {
-        /// Id of the person.
+        /// Id or full name of the person.
         person: String,
     },
 }
@@ -58,7 +59,10 @@ pub struct Target {
     visit: Option<String>,
 }
 
-pub async fn run(client: &Client, command: BlockCommand, json: bool) -> Result<ExitCode> {
+pub async fn run(client: &Client, mut command: BlockCommand, json: bool) -> Result<ExitCode> {
+    if let BlockCommand::Status { person } = &mut command {
+        names::resolve_person(client, person).await?;
+    }
     match command {
         BlockCommand::Add { target: Target { person, card, badge, credential, visit }, reason } => {
             let block = client.call(AddBlock { body: NewBlock { person, card, badge, credential, visit, reason } }).await?.data;

@@ -1,6 +1,7 @@
 //! Client for the HTTP API of a gateway.
 
 use super::error::{CliError, usage_error};
+use super::progress;
 use super::sessions;
 use super::text_file;
 use anyhow::{Context, Result, bail};
@@ -10,6 +11,7 @@ use serde_json::{Value, json};
 use spalla_api::content::Raw;
 use spalla_api::people::sessions::{SiteElsewhere, WhoAmI};
 use spalla_api::{ApiError, Endpoint, ErrorCode, PAGE_LEN_MAX, Page};
+use std::cell::Cell;
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 
@@ -19,20 +21,23 @@ const STREAM_TIME_MAX: std::time::Duration = std::time::Duration::from_secs(7 * 
 /// Maximum duration of a download: enough for many gigabytes over a slow link.
 const DOWNLOAD_TIME_MAX: std::time::Duration = std::time::Duration::from_secs(6 * 3_600);
 
+/// The heading under which the help of each command has them.
+pub const GLOBAL_OPTIONS: &str = "Options of all commands";
+
 /// Address and credentials of a gateway's API. Defaults come from the configuration file of the gateway.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Connection {
     /// Base URL of a gateway's API, e.g. http://127.0.0.1:8080.
-    #[arg(long, global = true, env = "SPALLA_URL", value_name = "URL")]
+    #[arg(long, global = true, help_heading = GLOBAL_OPTIONS, env = "SPALLA_URL", value_name = "URL")]
     pub api: Option<String>,
     /// File with an API token [default: the session of `spalla login`, then the token of the gateway's configuration].
-    #[arg(long, global = true, env = "SPALLA_TOKEN_FILE", value_name = "FILE")]
+    #[arg(long, global = true, help_heading = GLOBAL_OPTIONS, env = "SPALLA_TOKEN_FILE", value_name = "FILE")]
     pub token_file: Option<PathBuf>,
     /// Configuration file of the gateway; also provides the API URL and the token [default: ./spalla.toml, then /etc/spalla/spalla.toml].
-    #[arg(long, short = 'c', global = true, env = "SPALLA_CONFIG", value_name = "FILE")]
+    #[arg(long, short = 'c', global = true, help_heading = GLOBAL_OPTIONS, env = "SPALLA_CONFIG", value_name = "FILE")]
     pub config: Option<PathBuf>,
     /// CA certificate (PEM) of the API, if it is not publicly trusted.
-    #[arg(long, global = true, env = "SPALLA_URL_CA", value_name = "FILE")]
+    #[arg(long, global = true, help_heading = GLOBAL_OPTIONS, env = "SPALLA_URL_CA", value_name = "FILE")]
     pub api_ca: Option<PathBuf>,
 }
 
@@ -125,15 +130,16 @@ impl Client {
     }
 
     pub async fn call<E: Endpoint>(&self, request: E) -> Result<E::Response> {
-        self.api.call(request).await.map_err(refusal)
+        self.call_within(None, request).await.map_err(refusal)
     }
 
     /// Returns the error with its details. `time_max` replaces the usual time limit.
     pub async fn call_within<E: Endpoint>(&self, time_max: Option<std::time::Duration>, request: E) -> Result<E::Response, ApiError> {
-        match time_max {
-            Some(time_max) => self.api.clone().with_timeout(time_max).call(request).await,
-            None => self.api.call(request).await,
-        }
+        let api = match time_max {
+            Some(time_max) => self.api.clone().with_timeout(time_max),
+            None => self.api.clone(),
+        };
+        progress::show_during(api.call(request), || "waiting for the gateway".into()).await
     }
 
     /// All pages of a list, as one. `page` makes the request from its `limit` and `after`.
@@ -160,6 +166,12 @@ impl Client {
 
     /// Writes the response to a file that only its owner can read.
     pub async fn download(&self, request: impl Endpoint, to: &std::path::Path) -> Result<()> {
+        let received = Cell::new(0);
+        let describe = || format!("{} MB received", received.get() / 1_000_000);
+        progress::show_during(self.write_response(request, to, &received), describe).await
+    }
+
+    async fn write_response(&self, request: impl Endpoint, to: &std::path::Path, received: &Cell<usize>) -> Result<()> {
         use std::io::Write as _;
         use std::os::unix::fs::OpenOptionsExt;
         let response = self.api.clone().with_timeout(DOWNLOAD_TIME_MAX).send(request.into_outgoing()).await.map_err(refusal)?;
@@ -168,6 +180,7 @@ impl Client {
         let mut file = file.with_context(|| to.display().to_string())?;
         while let Some(chunk) = chunks.try_next().await? {
             file.write_all(&chunk).with_context(|| to.display().to_string())?;
+            received.set(received.get() + chunk.len());
         }
         file.sync_all().with_context(|| to.display().to_string())
     }

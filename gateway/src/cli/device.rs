@@ -4,6 +4,7 @@ use super::client::Client;
 use super::error::usage_error;
 use super::input::variant;
 use super::login::read_password;
+use super::names;
 use super::output::{self, Column, cell, outln};
 use anyhow::{Result, bail};
 use serde_json::{Value, json};
@@ -139,7 +140,17 @@ pub enum DeviceCommand {
     },
 }
 
-pub async fn run(client: &Client, command: DeviceCommand, json: bool) -> Result<ExitCode> {
+pub async fn run(client: &Client, mut command: DeviceCommand, json: bool) -> Result<ExitCode> {
+    if let DeviceCommand::Check { id, .. }
+    | DeviceCommand::Show { id }
+    | DeviceCommand::Rotate { id }
+    | DeviceCommand::Revoke { id }
+    | DeviceCommand::InstallKey { id, .. }
+    | DeviceCommand::Secret { id, .. }
+    | DeviceCommand::Watch { id: Some(id) } = &mut command
+    {
+        names::resolve_device(client, id).await?;
+    }
     match command {
         DeviceCommand::List => list(client, json).await,
         DeviceCommand::Add { id, profile, title, groups, zone, opens, parameters, bridge, egress } => {
@@ -364,7 +375,7 @@ fn print_message(message: &ReceivedMessage) {
     }
 }
 
-async fn list(client: &Client, json: bool) -> Result<ExitCode> {
+pub async fn list(client: &Client, json: bool) -> Result<ExitCode> {
     let columns: [Column<DeviceRow>; 5] = [
         ("DEVICE", |device| cell(&device.id)),
         ("PROFILE", |device| cell(&device.profile)),

@@ -1,10 +1,13 @@
-//! `spalla door-mode show|lockdown|end-lockdown|open-for-responders`: lockdowns and fire releases of a building.
+//! `spalla open`, `spalla lockdown` and `spalla door-mode`: openings by hand, and the lockdowns and fire releases of a building.
 
 use super::client::Client;
+use super::error::usage_error;
+use super::names;
 use super::output::{self, cell, outln};
 use anyhow::{Result, bail};
 use serde_json::{Value, json};
 use spalla_api::access::door_modes::{DoorModeList, DoorModeQuery, DoorModeRow, FireFlowGap, ModeInForce, ShowDoorModes};
+use spalla_api::devices::list::{DeviceQuery, ListDevices};
 use spalla_api::flows::GroupQuery;
 use spalla_api::flows::instance_start::{InstanceStarted, LockdownResult, LockdownState, NewInstance, StartInstance};
 use spalla_api::flows::instances::ShowInstance;
@@ -62,12 +65,27 @@ pub struct LockdownArgs {
     until: Option<String>,
 }
 
+#[derive(clap::Args)]
+pub struct OpenArgs {
+    /// The door: its title, or SITE/NAME.
+    door: String,
+    /// For the audit trail.
+    #[arg(long)]
+    reason: String,
+}
+
 fn utc_time(text: &str) -> std::result::Result<String, &'static str> {
     let time = spalla_shared::time::Timestamp::parse_rfc3339(text);
     time.map(|_| text.to_owned()).ok_or("use a time in UTC with seconds, e.g. 2026-11-23T18:00:00Z")
 }
 
-pub async fn run(client: &Client, command: DoorModeCommand, json: bool) -> Result<ExitCode> {
+pub async fn run(client: &Client, mut command: DoorModeCommand, json: bool) -> Result<ExitCode> {
+    match &mut command {
+        DoorModeCommand::Show { site, .. }
+        | DoorModeCommand::Lockdown(LockdownArgs { site, .. })
+        | DoorModeCommand::EndLockdown(LockdownArgs { site, .. }) => names::resolve_site(client, site).await?,
+        DoorModeCommand::OpenForResponders { door, .. } => names::resolve_device(client, door).await?,
+    }
     match command {
         DoorModeCommand::Show { site, uncovered, all } => {
             let only = (!all).then_some(if uncovered { "uncovered" } else { "unconfirmed" });
@@ -85,6 +103,19 @@ pub async fn run(client: &Client, command: DoorModeCommand, json: bool) -> Resul
             wait_for_opening(client, &door, started, json).await
         }
     }
+}
+
+pub async fn open(client: &Client, OpenArgs { mut door, reason }: OpenArgs, json: bool) -> Result<ExitCode> {
+    names::resolve_device(client, &mut door).await?;
+    let query = DeviceQuery { ids: Some(door.clone()), ..DeviceQuery::default() };
+    let devices = client.call(ListDevices { query }).await?.data;
+    let Some(device) = devices.into_iter().find(|device| device.id.to_string() == door) else {
+        bail!(usage_error(format!("there is no door `{door}`; `spalla get devices` lists the doors")));
+    };
+    let Some(command) = device.open_command else { bail!(usage_error(format!("`{door}` has no command that opens it for one passage"))) };
+    let input = json!({ "door": door, "command": command, "reason": reason });
+    let started = start(client, "open-door", device.site.as_str(), input, json).await?;
+    wait_for_opening(client, &door, started, json).await
 }
 
 async fn show(client: &Client, site: &str, only: Option<&str>, json: bool) -> Result<ExitCode> {

@@ -1,6 +1,7 @@
 //! `spalla emergency list|plans|ready|start|end`: emergency plans, and the emergencies in force.
 
 use super::client::Client;
+use super::names;
 use super::output::{self, cell, outln};
 use anyhow::{Result, anyhow, bail};
 use spalla_api::access::emergencies::{
@@ -53,7 +54,13 @@ pub fn print_ready(name: &str) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-pub async fn run(client: &Client, command: EmergencyCommand, json: bool) -> Result<ExitCode> {
+pub async fn run(client: &Client, mut command: EmergencyCommand, json: bool) -> Result<ExitCode> {
+    if let EmergencyCommand::Plans { site }
+    | EmergencyCommand::Start { target: Target { site, .. }, .. }
+    | EmergencyCommand::End(Target { site, .. }) = &mut command
+    {
+        names::resolve_site(client, site).await?;
+    }
     match command {
         EmergencyCommand::List => list(client, json).await,
         EmergencyCommand::Plans { site } => list_plans(client, site, json).await,

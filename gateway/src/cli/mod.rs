@@ -2,6 +2,7 @@
 //! `restore`, `recover` and the flow and profile tools work locally.
 
 mod access;
+mod alarms;
 mod apply;
 mod area;
 mod audit;
@@ -23,6 +24,7 @@ mod door_mode;
 mod emergency;
 mod error;
 mod flow;
+mod get;
 mod history;
 mod init;
 mod input;
@@ -33,14 +35,17 @@ mod login;
 mod mail;
 mod mesh;
 mod monitor;
+mod names;
 mod organisation;
 mod output;
+mod overview;
 mod person;
 mod person_changes;
 mod person_list;
 mod personal_data;
 mod policy;
 mod profile;
+mod progress;
 mod recording;
 mod reference;
 #[cfg(feature = "cloud")]
@@ -62,6 +67,7 @@ mod work_item;
 
 use anyhow::Result;
 use client::{Client, Connection};
+use door_mode::DoorModeCommand;
 use spalla_node::run::WebInterface;
 use spalla_shared::id::Actor;
 use std::process::ExitCode;
@@ -77,7 +83,7 @@ struct Cli {
     #[command(flatten)]
     connection: Connection,
     /// Print JSON instead of text.
-    #[arg(long, global = true)]
+    #[arg(long, global = true, help_heading = client::GLOBAL_OPTIONS)]
     json: bool,
     #[command(subcommand)]
     command: Command,
@@ -115,6 +121,22 @@ enum Command {
     Token(token::TokenCommand),
     /// Show the status of the gateway.
     Status,
+    /// List people, or find some.
+    People(person::ListArgs),
+    /// List the open alarms. Exits with 1 if those of a building are unknown.
+    Alarms(alarms::AlarmArgs),
+    /// Open a door once. Exits with 1 unless the door confirms it.
+    Open(door_mode::OpenArgs),
+    /// Lock a building or an area down, or end that.
+    Lockdown {
+        #[command(flatten)]
+        lockdown: door_mode::LockdownArgs,
+        /// End the lockdown. A policy may require approvals.
+        #[arg(long)]
+        end: bool,
+    },
+    /// List the declared resources of a kind, or print one, e.g. `spalla get device hq/door-1`.
+    Get(get::GetArgs),
     /// Apply declared resources: flows, registers, devices, people, access rules, kinds of visit and all others.
     Apply(apply::ApplyArgs),
     /// Delete a declared resource that nothing uses any more, e.g. `spalla delete device hq/door-1`.
@@ -166,7 +188,7 @@ enum Command {
     Monitor(monitor::MonitorCommand),
     /// Lock a building down, and see which doors have confirmed a lockdown or a fire release.
     #[command(subcommand)]
-    DoorMode(door_mode::DoorModeCommand),
+    DoorMode(DoorModeCommand),
     /// Start and end emergency plans, and see what is in force.
     #[command(subcommand)]
     Emergency(emergency::EmergencyCommand),
@@ -223,21 +245,28 @@ enum Command {
         /// The shell to complete commands in.
         shell: clap_complete::Shell,
     },
+    /// List all commands, and the options that they share.
+    Commands,
     /// Write the manual pages into a folder.
     #[command(hide = true)]
     Manual { folder: std::path::PathBuf },
 }
 
-/// The definition of the command line, for tests of the commands in the documents.
+/// The definition of the command line, with the short help.
 pub fn definition() -> clap::Command {
-    <Cli as clap::CommandFactory>::command()
+    let program = <Cli as clap::CommandFactory>::command();
+    let help = overview::describe(&program);
+    program.override_help(help)
+}
+
+fn parse(arguments: Vec<std::ffi::OsString>) -> Result<Cli, clap::Error> {
+    clap::FromArgMatches::from_arg_matches(&definition().try_get_matches_from(arguments)?)
 }
 
 /// Runs the command line. Exit codes: 0 success, 1 failure, 2 wrong usage or invalid definition.
 pub fn main() -> ExitCode {
-    use clap::Parser;
     let refuse = |message| clap::Error::raw(clap::error::ErrorKind::UnknownArgument, format!("{message}\n"));
-    let cli = match spalla_compat::command_line::arguments().map_err(refuse).and_then(Cli::try_parse_from) {
+    let cli = match spalla_compat::command_line::arguments().map_err(refuse).and_then(parse) {
         Ok(cli) => cli,
         // `--help` and `--version` are also reported as errors, but do not use standard error.
         Err(error) if error.use_stderr() && std::env::args_os().any(|argument| argument == "--json") => {
@@ -286,6 +315,14 @@ fn run(cli: Cli) -> Result<ExitCode> {
         Command::Person(command) => with_gateway(&connection, async |client| person::run(client, command, json).await),
         Command::Token(command) => with_gateway(&connection, async |client| token::run(client, command, json).await),
         Command::Status => with_gateway(&connection, async |client| status::run(client, json).await),
+        Command::People(args) => with_gateway(&connection, async |client| person::list(client, args, json).await),
+        Command::Alarms(args) => with_gateway(&connection, async |client| alarms::run(client, args, json).await),
+        Command::Open(args) => with_gateway(&connection, async |client| door_mode::open(client, args, json).await),
+        Command::Lockdown { lockdown, end } => {
+            let command = if end { DoorModeCommand::EndLockdown(lockdown) } else { DoorModeCommand::Lockdown(lockdown) };
+            with_gateway(&connection, async |client| door_mode::run(client, command, json).await)
+        }
+        Command::Get(args) => with_gateway(&connection, async |client| get::run(client, args, json).await),
         Command::Apply(args) => with_gateway(&connection, async |client| apply::run(client, args, json).await),
         Command::Delete(args) => with_gateway(&connection, async |client| delete::run(client, args, json).await),
         Command::Flow(command) => flow::run(&connection, command, json),
@@ -327,6 +364,7 @@ fn run(cli: Cli) -> Result<ExitCode> {
         Command::Upgrade { check: true } => with_gateway(&connection, async |client| upgrade::check(client, json).await),
         Command::SupportBundle(args) => runtime()?.block_on(support::run(&connection, &args, json)),
         Command::Completion { shell } => Ok(reference::completion(shell)),
+        Command::Commands => Ok(reference::list_commands()),
         Command::Manual { folder } => reference::manual(&folder),
     }
 }

@@ -1,12 +1,14 @@
 //! Output of the command line: tables for people, JSON for scripts.
 
+use jiff::tz::TimeZone;
 use serde::Serialize;
 use serde_json::{Value, json};
 use spalla_api::people::sessions::SiteElsewhere;
 use spalla_api::{Data, Page, Read};
 use spalla_shared::freshness::Freshness;
 use std::borrow::Cow;
-use std::io::Write;
+use std::io::{IsTerminal, Write};
+use std::sync::LazyLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// `println!` that tolerates a closed standard output, as with `| head`.
@@ -136,12 +138,12 @@ pub fn list<L: List>(body: &L, json: bool, columns: &[Column<L::Row>], empty: &s
     table(&header, &rows, empty);
 }
 
-/// A value as a table cell, spelled as in JSON.
+/// A value as a table cell, spelled as in JSON. On a terminal, a time is that of this machine.
 pub fn cell(value: &impl Serialize) -> String {
     match json!(value) {
         Value::Null => "-".into(),
         // A line break would look like another line of the output.
-        Value::String(text) => escape(&text, &[]).into_owned(),
+        Value::String(text) => escape(&localise(text), &[]).into_owned(),
         other => other.to_string(),
     }
 }
@@ -167,14 +169,38 @@ pub fn warn_of_sites_elsewhere(sites: &[SiteElsewhere], what: &str) {
     }
 }
 
-/// Formats milliseconds since the epoch as RFC 3339.
+/// Scripts get times in UTC, as the API sends them. Other text stays as it is.
+fn localise(text: String) -> String {
+    static READER_ZONE: LazyLock<Option<TimeZone>> = LazyLock::new(|| std::io::stdout().is_terminal().then(TimeZone::system));
+    READER_ZONE.as_ref().and_then(|zone| move_to_zone(&text, zone)).unwrap_or(text)
+}
+
+/// The result is still RFC 3339, so that it can be given to another command.
+fn move_to_zone(text: &str, zone: &TimeZone) -> Option<String> {
+    if !text.ends_with('Z') {
+        return None;
+    }
+    let at: jiff::Timestamp = text.parse().ok()?;
+    Some(at.to_zoned(zone.clone()).strftime("%Y-%m-%dT%H:%M:%S%:z").to_string())
+}
+
+/// Formats milliseconds since the epoch as [`cell`] does a time.
 pub fn format_time(at: &impl Serialize) -> String {
-    json!(at).as_i64().map_or_else(|| cell(at), |at| spalla_shared::time::Timestamp(at).to_rfc3339())
+    json!(at).as_i64().map_or_else(|| cell(at), |at| localise(spalla_shared::time::Timestamp(at).to_rfc3339()))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_time_in_utc_is_moved_to_the_zone_of_the_reader() {
+        let zone = TimeZone::fixed(jiff::tz::offset(-5));
+        assert_eq!(move_to_zone("2026-11-23T02:00:00.250Z", &zone).unwrap(), "2026-11-22T21:00:00-05:00");
+        for other in ["2026-11-23T02:00:00+01:00", "2026-11-23", "PLZ"] {
+            assert_eq!(move_to_zone(other, &zone), None);
+        }
+    }
 
     #[test]
     fn names_cannot_control_the_terminal() {

@@ -1,9 +1,11 @@
-//! `spalla person …`: lists of people, their logins, and their personal data.
+//! `spalla people` and `spalla person …`: lists of people, their logins, and their personal data.
 
 use super::client::Client;
-use super::output::{self, cell, outln};
+use super::names;
+use super::output::{self, Column, cell, outln};
 use super::{person_changes, person_list, personal_data};
 use anyhow::Result;
+use spalla_api::people::list::{ListPeople, PersonQuery, PersonRow};
 use spalla_api::people::login_links::{CreateLoginCode, LoginMail, SendLoginMail};
 use spalla_api::people::sessions::{EndSessions, RemoveLogin};
 use std::path::PathBuf;
@@ -13,19 +15,19 @@ use std::process::ExitCode;
 pub enum PersonCommand {
     /// Show the fields of a person with the source of each, and who has deactivated them.
     Show {
-        /// Id of the person.
+        /// Id or full name of the person.
         person: String,
     },
     /// Change single fields of a person. The others stay as they are.
     Change(person_changes::ChangeArgs),
     /// End all access of a person, at once. No file, feed or identity provider undoes it.
     Deactivate {
-        /// Id of the person.
+        /// Id or full name of the person.
         person: String,
     },
     /// Bring a person back, whoever has deactivated them.
     Reactivate {
-        /// Id of the person.
+        /// Id or full name of the person.
         person: String,
         /// Why, for whoever approves the change.
         #[arg(long, default_value = "", hide_default_value = true)]
@@ -58,7 +60,7 @@ pub enum PersonCommand {
     },
     /// Send a person a one-time link by mail, with which they log in and choose a password.
     LoginMail {
-        /// Id of the person.
+        /// Id or full name of the person.
         person: String,
         /// Language of the message.
         #[arg(long, default_value = "en", value_parser = ["en", "de"])]
@@ -66,12 +68,12 @@ pub enum PersonCommand {
     },
     /// Remove the login of a person who leaves: the password, open login codes and all sessions.
     RemoveLogin {
-        /// Id of the person.
+        /// Id or full name of the person.
         person: String,
     },
     /// End all sessions of a person, for example after a phone was lost.
     EndSessions {
-        /// Id of the person.
+        /// Id or full name of the person.
         person: String,
     },
 }
@@ -85,7 +87,41 @@ pub struct WhoArgs {
     also: Vec<String>,
 }
 
-pub async fn run(client: &Client, command: PersonCommand, json: bool) -> Result<ExitCode> {
+#[derive(Default, clap::Args)]
+pub struct ListArgs {
+    /// Only those with this text in their name or id.
+    search: Option<String>,
+    /// Only those with this role.
+    #[arg(long)]
+    role: Option<String>,
+}
+
+pub async fn list(client: &Client, ListArgs { search, role }: ListArgs, json: bool) -> Result<ExitCode> {
+    let columns: [Column<PersonRow>; 5] = [
+        ("NAME", |person| cell(&person.name)),
+        ("ID", |person| cell(&person.id)),
+        ("DEPARTMENT", |person| cell(&person.department)),
+        ("ROLES", |person| person.roles.join(", ")),
+        ("DEACTIVATED", |person| if person.has_left { "yes" } else { "no" }.into()),
+    ];
+    let filter = PersonQuery { search, role, ..PersonQuery::default() };
+    let people = client.all(|limit, after| ListPeople { query: PersonQuery { limit, after, ..filter.clone() } }).await?;
+    output::list(&people, json, &columns, "no people");
+    Ok(ExitCode::SUCCESS)
+}
+
+pub async fn run(client: &Client, mut command: PersonCommand, json: bool) -> Result<ExitCode> {
+    if let PersonCommand::Show { person }
+    | PersonCommand::Change(person_changes::ChangeArgs { person, .. })
+    | PersonCommand::Deactivate { person }
+    | PersonCommand::Reactivate { person, .. }
+    | PersonCommand::LoginCode { person }
+    | PersonCommand::LoginMail { person, .. }
+    | PersonCommand::RemoveLogin { person }
+    | PersonCommand::EndSessions { person } = &mut command
+    {
+        names::resolve_person(client, person).await?;
+    }
     match &command {
         PersonCommand::LoginCode { person } => {
             let link = client.call(CreateLoginCode { person: person.clone() }).await?.data;

@@ -9,8 +9,8 @@ use std::process::ExitCode;
 
 #[derive(clap::Args)]
 pub struct ChangeArgs {
-    /// Id of the person.
-    person: String,
+    /// Id or full name of the person.
+    pub person: String,
     /// The new name.
     #[arg(long)]
     name: Option<String>,

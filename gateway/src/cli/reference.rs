@@ -1,4 +1,4 @@
-//! `spalla completion` and `spalla manual`: what packages install next to the program.
+//! `spalla commands`, `spalla completion` and `spalla manual`: all commands, for people, shells and `man`.
 
 use super::Cli;
 use super::output::outln;
@@ -6,6 +6,11 @@ use anyhow::{Context, Result};
 use clap::CommandFactory;
 use std::path::Path;
 use std::process::ExitCode;
+
+pub fn list_commands() -> ExitCode {
+    outln!("{}", Cli::command().render_help().to_string().trim_end());
+    ExitCode::SUCCESS
+}
 
 pub fn completion(shell: clap_complete::Shell) -> ExitCode {
     clap_complete::generate(shell, &mut Cli::command(), "spalla", &mut std::io::stdout());

@@ -45,7 +45,7 @@ pub async fn run(client: &Client, command: SiteCommand, json: bool) -> Result<Ex
     Ok(ExitCode::SUCCESS)
 }
 
-async fn list(client: &Client, json: bool) -> Result<ExitCode> {
+pub async fn list(client: &Client, json: bool) -> Result<ExitCode> {
     let columns: [Column<DeclaredSite>; 4] = [
         ("SITE", |site| cell(&site.name)),
         ("TITLE", |site| cell(&site.title)),

@@ -17,13 +17,13 @@ mod test;
 #[cfg(test)]
 mod untidy_input_tests;
 
-use super::client::Connection;
+use super::client::{Client, Connection};
 use super::error::usage_error;
 use super::output::{self, Column, cell, outln};
 use super::with_gateway;
 use anyhow::{Result, bail};
+use spalla_api::Data;
 use spalla_api::flows::versions::{FlowChanged, FlowQuery, FlowRow, ListFlows, RemoveFlow, SwitchFlow};
-use spalla_api::{Data, Page};
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -89,9 +89,7 @@ pub enum FlowCommand {
 
 pub fn run(connection: &Connection, command: FlowCommand, json: bool) -> Result<ExitCode> {
     match command {
-        FlowCommand::List => {
-            with_gateway(connection, async |client| print_list(&client.call(ListFlows { query: FlowQuery::default() }).await?, json))
-        }
+        FlowCommand::List => with_gateway(connection, async |client| list(client, json).await),
         FlowCommand::Settings(args) => with_gateway(connection, async |client| settings::run(client, args, json).await),
         FlowCommand::Check { explain: Some(code), .. } => check::explain(&code, json),
         FlowCommand::Check { files, secrets, .. } => check::check(&files, secrets, json),
@@ -143,7 +141,7 @@ fn print_change(response: &Data<FlowChanged>, done: &str, json: bool) -> Result<
     Ok(ExitCode::SUCCESS)
 }
 
-fn print_list(body: &Page<FlowRow>, json: bool) -> Result<ExitCode> {
+pub async fn list(client: &Client, json: bool) -> Result<ExitCode> {
     let columns: [Column<FlowRow>; 5] = [
         // In the form that the other commands accept.
         ("FLOW", |flow| cell(&flow.flow)),
@@ -156,6 +154,7 @@ fn print_list(body: &Page<FlowRow>, json: bool) -> Result<ExitCode> {
         ("DEPLOYED", |flow| cell(&flow.deployed_at)),
         ("TITLE", |flow| cell(&flow.title)),
     ];
-    output::list(body, json, &columns, "no flows; deploy one with `spalla apply -f FILE`");
+    let body = client.call(ListFlows { query: FlowQuery::default() }).await?;
+    output::list(&body, json, &columns, "no flows; deploy one with `spalla apply -f FILE`");
     Ok(ExitCode::SUCCESS)
 }
