@@ -8,7 +8,7 @@ const GATES: &[&str] = &[
     "gateway/node/src/backup/restore.rs",
     "gateway/node/src/backup/set.rs",
     "gateway/node/src/declare/deploy.rs",
-    "gateway/src/cli/upgrade.rs",
+    "gateway/src/cli/gateways/upgrade.rs",
     // Put a version in force, and refuse what needs it until then.
     "gateway/node/src/mesh/members/node_registration.rs",
     "shared/engine/src/command_version.rs",

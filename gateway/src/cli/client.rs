@@ -1,9 +1,9 @@
 //! Client for the HTTP API of a gateway.
 
-use super::error::{CliError, usage_error};
-use super::progress;
-use super::sessions;
-use super::text_file;
+use crate::cli::error::{CliError, usage_error};
+use crate::cli::progress;
+use crate::cli::sessions;
+use crate::cli::text_file;
 use anyhow::{Context, Result, bail};
 use futures::TryStreamExt;
 use serde::de::DeserializeOwned;

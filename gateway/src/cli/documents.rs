@@ -1,8 +1,8 @@
 //! The files of a configuration as one text, and the way back from a line of that text to its file.
 
-use super::client::Client;
-use super::error::{CliError, usage_error};
-use super::input::{list_files, read_text};
+use crate::cli::client::Client;
+use crate::cli::error::{CliError, usage_error};
+use crate::cli::input::{list_files, read_text};
 use anyhow::{Result, bail};
 use spalla_api::{ApiError, Endpoint, ErrorCode};
 use spalla_shared::flow::{DIAGNOSTICS_MAX, Diagnostic, document, lines};

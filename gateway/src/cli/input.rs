@@ -1,7 +1,7 @@
 //! Reads the files and values that arguments name.
 
-use super::error::usage_error;
-use super::text_file;
+use crate::cli::error::usage_error;
+use crate::cli::text_file;
 use anyhow::{Context, Result, bail};
 use serde_json::Value;
 use spalla_shared::resource::{self, Resource};

@@ -1,6 +1,6 @@
 //! The file of `spalla person import` and `spalla visit import`.
 
-use super::error::{CliError, usage_error};
+use crate::cli::error::{CliError, usage_error};
 use std::io::Read;
 use std::path::PathBuf;
 

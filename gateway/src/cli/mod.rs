@@ -1,73 +1,33 @@
 //! The command line. Each command has a module of its name. Commands that talk to a gateway use its public API; `run`, `init`, `demo`,
 //! `restore`, `recover` and the flow and profile tools work locally.
 
-mod access;
-mod alarms;
-mod apply;
-mod area;
-mod audit;
-mod backup;
-mod badge;
-mod block;
-mod change;
 mod client;
-#[cfg(feature = "cloud")]
-mod cloud;
-mod connection;
-mod connector;
-mod connector_import;
-mod credential;
-mod delete;
-mod device;
+mod devices;
 mod documents;
-mod door_mode;
-mod emergency;
+mod doors;
 mod error;
 mod flow;
-mod get;
-mod history;
-mod init;
+mod gateways;
 mod input;
 mod instance;
-mod library;
 mod list_file;
-mod login;
-mod mail;
-mod mesh;
-mod monitor;
 mod names;
-mod organisation;
 mod output;
 mod overview;
-mod person;
-mod person_changes;
-mod person_list;
-mod personal_data;
-mod policy;
-mod profile;
+mod people;
 mod progress;
-mod recording;
+mod records;
 mod reference;
-#[cfg(feature = "cloud")]
-mod rollout;
-mod rotation;
-mod service_client;
+mod resources;
 mod sessions;
-mod site;
-mod spares;
-mod status;
-mod support;
+mod systems;
 mod text_file;
-mod token;
-mod upgrade;
-mod visit;
-mod visit_list;
-mod webhook;
+mod visits;
 mod work_item;
 
 use anyhow::Result;
 use client::{Client, Connection};
-use door_mode::DoorModeCommand;
+use doors::door_mode::DoorModeCommand;
 use spalla_node::run::WebInterface;
 use spalla_shared::id::Actor;
 use std::process::ExitCode;
@@ -94,59 +54,59 @@ enum Command {
     /// Run a gateway.
     Run(spalla_node::run::Confirmations),
     /// Create the CA of a new mesh, and a configuration file, certificates and tokens for each site.
-    Init(init::InitArgs),
+    Init(gateways::init::InitArgs),
     /// Run a demo on this machine: three gateways, simulated devices, a control plane and faults.
     #[cfg(feature = "demo")]
     Demo(spalla_demo::Args),
     /// Run a control plane for many buildings, and connect this gateway's mesh to one.
     #[cfg(feature = "cloud")]
     #[command(subcommand)]
-    Cloud(cloud::CloudCommand),
+    Cloud(gateways::cloud::CloudCommand),
     /// Log in, with a password or a one-time code.
-    Login(login::LoginArgs),
+    Login(people::login::LoginArgs),
     /// End the session.
-    Logout(login::LogoutArgs),
+    Logout(people::login::LogoutArgs),
     /// Show who is logged in, with roles and permissions.
     Whoami,
     /// Explain whether a person may do something, e.g. `spalla can gus@example.com open hq`.
-    Can(login::CanArgs),
+    Can(people::login::CanArgs),
     /// Import, export and erase people, invite them to log in, and end their sessions.
     #[command(subcommand)]
-    Person(person::PersonCommand),
+    Person(people::person::PersonCommand),
     /// Cards, number plates and PINs of people.
     #[command(subcommand)]
-    Badge(badge::BadgeCommand),
+    Badge(people::badge::BadgeCommand),
     /// Manage API tokens for programs.
     #[command(subcommand)]
-    Token(token::TokenCommand),
+    Token(people::token::TokenCommand),
     /// Show the status of the gateway.
     Status,
     /// List people, or find some.
-    People(person::ListArgs),
+    People(people::person::ListArgs),
     /// List the open alarms. Exits with 1 if those of a building are unknown.
-    Alarms(alarms::AlarmArgs),
+    Alarms(doors::alarms::AlarmArgs),
     /// Open a door once. Exits with 1 unless the door confirms it.
-    Open(door_mode::OpenArgs),
+    Open(doors::door_mode::OpenArgs),
     /// Lock a building or an area down, or end that.
     Lockdown {
         #[command(flatten)]
-        lockdown: door_mode::LockdownArgs,
+        lockdown: doors::door_mode::LockdownArgs,
         /// End the lockdown. A policy may require approvals.
         #[arg(long)]
         end: bool,
     },
     /// List the declared resources of a kind, or print one, e.g. `spalla get device hq/door-1`.
-    Get(get::GetArgs),
+    Get(resources::get::GetArgs),
     /// Apply declared resources: flows, registers, devices, people, access rules, kinds of visit and all others.
-    Apply(apply::ApplyArgs),
+    Apply(resources::apply::ApplyArgs),
     /// Delete a declared resource that nothing uses any more, e.g. `spalla delete device hq/door-1`.
-    Delete(delete::DeleteArgs),
+    Delete(resources::delete::DeleteArgs),
     /// Check, test, draw and manage flow definitions.
     #[command(subcommand)]
     Flow(flow::FlowCommand),
     /// List and deploy the flows, profiles and connectors that are built in.
     #[command(subcommand)]
-    Library(library::LibraryCommand),
+    Library(resources::library::LibraryCommand),
     /// Start, inspect and control flow instances.
     #[command(subcommand)]
     Instance(instance::InstanceCommand),
@@ -155,83 +115,83 @@ enum Command {
     WorkItem(work_item::WorkItemCommand),
     /// Invite visitors, check them in and out, and list their visits.
     #[command(subcommand)]
-    Visit(visit::VisitCommand),
+    Visit(visits::visit::VisitCommand),
     /// Manage devices and their logins.
     #[command(subcommand)]
-    Device(device::DeviceCommand),
+    Device(devices::device::DeviceCommand),
     /// List the sites, and set their titles, time zones and addresses.
     #[command(subcommand)]
-    Site(site::SiteCommand),
+    Site(resources::site::SiteCommand),
     /// Show and set the name and logo of the organisation, and how long visits and leavers are kept.
     #[command(subcommand)]
-    Organisation(organisation::OrganisationCommand),
+    Organisation(resources::organisation::OrganisationCommand),
     /// Show, set and test the mail server of the mesh.
     #[command(subcommand)]
-    Mail(mail::MailCommand),
+    Mail(systems::mail::MailCommand),
     /// Show the QR codes of credentials.
     #[command(subcommand)]
-    Credential(credential::CredentialCommand),
+    Credential(doors::credential::CredentialCommand),
     /// Replace the secrets of a gateway: its API token, its signing key and its certificates.
     #[command(subcommand)]
-    Credentials(rotation::SecretsCommand),
+    Credentials(gateways::rotation::SecretsCommand),
     /// Show who may open which door and who has passed, manage access groups, and hold doors open.
     #[command(subcommand)]
-    Access(access::AccessCommand),
+    Access(doors::access::AccessCommand),
     /// Keep a person, a badge or a pass out, also while a building is cut off.
     #[command(subcommand)]
-    Block(block::BlockCommand),
+    Block(doors::block::BlockCommand),
     /// Inspect areas, and reset anti-passback.
     #[command(subcommand)]
-    Area(area::AreaCommand),
+    Area(doors::area::AreaCommand),
     /// List monitors, and export the readings that they keep.
     #[command(subcommand)]
-    Monitor(monitor::MonitorCommand),
+    Monitor(devices::monitor::MonitorCommand),
     /// Lock a building down, and see which doors have confirmed a lockdown or a fire release.
     #[command(subcommand)]
     DoorMode(DoorModeCommand),
     /// Start and end emergency plans, and see what is in force.
     #[command(subcommand)]
-    Emergency(emergency::EmergencyCommand),
+    Emergency(doors::emergency::EmergencyCommand),
     /// Manage service clients: MQTT clients that are not devices, such as dashboards.
     #[command(subcommand)]
-    Client(service_client::ClientCommand),
+    Client(devices::service_client::ClientCommand),
     /// List and test webhooks: addresses at which other systems report events.
     #[command(subcommand)]
-    Webhook(webhook::WebhookCommand),
+    Webhook(systems::webhook::WebhookCommand),
     /// Manage connections to other systems: ticketing, HRMS, ERP, calendars.
     #[command(subcommand)]
-    Connection(connection::ConnectionCommand),
+    Connection(systems::connection::ConnectionCommand),
     /// List and test connectors: how the API of a product is used.
     #[command(subcommand)]
-    Connector(connector::ConnectorCommand),
+    Connector(systems::connector::ConnectorCommand),
     /// Show policies, the rules for all flows, and test them with the recorded history.
     #[command(subcommand)]
-    Policy(policy::PolicyCommand),
+    Policy(resources::policy::PolicyCommand),
     /// Show changes of rules that wait for the approval of other people.
     #[command(subcommand)]
-    Change(change::ChangeCommand),
+    Change(resources::change::ChangeCommand),
     /// Test device profiles.
     #[command(subcommand)]
-    Profile(profile::ProfileCommand),
+    Profile(devices::profile::ProfileCommand),
     /// Record what a device or another system sends, without secrets and personal data.
-    Record(recording::RecordArgs),
+    Record(devices::recording::RecordArgs),
     /// Read a recording again, without a gateway, and show what is read differently.
-    Replay(recording::ReplayArgs),
+    Replay(devices::recording::ReplayArgs),
     /// Read and verify the audit trail.
     #[command(subcommand)]
-    Audit(audit::AuditCommand),
+    Audit(records::audit::AuditCommand),
     /// Show, delete and export the history of a gateway.
     #[command(subcommand)]
-    History(history::HistoryCommand),
+    History(records::history::HistoryCommand),
     /// Manage the gateways of the mesh.
     #[command(subcommand)]
-    Mesh(mesh::MeshCommand),
+    Mesh(gateways::mesh::MeshCommand),
     /// Back up the mesh to a file.
-    Backup(backup::BackupArgs),
+    Backup(gateways::backup::BackupArgs),
     /// Restore a mesh from a backup into the empty data folder of its first gateway.
-    Restore(backup::RestoreArgs),
+    Restore(gateways::backup::RestoreArgs),
     /// Recover the mesh from the data folder of one gateway after the permanent loss of a majority.
-    Recover(backup::RecoverArgs),
+    Recover(gateways::backup::RecoverArgs),
     /// Prepare an upgrade to this version of the program. The package manager of each machine installs it.
     Upgrade {
         /// Check whether the mesh is ready for this version. Changes nothing.
@@ -239,7 +199,7 @@ enum Command {
         check: bool,
     },
     /// Collect what others need to understand a problem: status, settings, versions and log, without secrets and e-mail addresses.
-    SupportBundle(support::SupportArgs),
+    SupportBundle(gateways::support::SupportArgs),
     /// Print the completion script for a shell, e.g. `spalla completion bash > /etc/bash_completion.d/spalla`.
     Completion {
         /// The shell to complete commands in.
@@ -302,67 +262,71 @@ fn run(cli: Cli) -> Result<ExitCode> {
             confirmed,
             WebInterface { pages: spalla_ui::router, letters: spalla_ui::LETTERS },
         ),
-        Command::Init(args) => init::run(args, json),
+        Command::Init(args) => gateways::init::run(args, json),
         #[cfg(feature = "demo")]
         Command::Demo(args) => spalla_demo::run(args),
         #[cfg(feature = "cloud")]
-        Command::Cloud(command) => cloud::run(&connection, command, json),
-        Command::Login(args) => login::log_in(&connection, args, json),
-        Command::Logout(args) => login::log_out(&connection, args, json),
-        Command::Whoami => with_gateway(&connection, async |client| login::whoami(client, json).await),
-        Command::Can(args) => with_gateway(&connection, async |client| login::can(client, args, json).await),
-        Command::Badge(command) => with_gateway(&connection, async |client| badge::run(client, command, json).await),
-        Command::Person(command) => with_gateway(&connection, async |client| person::run(client, command, json).await),
-        Command::Token(command) => with_gateway(&connection, async |client| token::run(client, command, json).await),
-        Command::Status => with_gateway(&connection, async |client| status::run(client, json).await),
-        Command::People(args) => with_gateway(&connection, async |client| person::list(client, args, json).await),
-        Command::Alarms(args) => with_gateway(&connection, async |client| alarms::run(client, args, json).await),
-        Command::Open(args) => with_gateway(&connection, async |client| door_mode::open(client, args, json).await),
+        Command::Cloud(command) => gateways::cloud::run(&connection, command, json),
+        Command::Login(args) => people::login::log_in(&connection, args, json),
+        Command::Logout(args) => people::login::log_out(&connection, args, json),
+        Command::Whoami => with_gateway(&connection, async |client| people::login::whoami(client, json).await),
+        Command::Can(args) => with_gateway(&connection, async |client| people::login::can(client, args, json).await),
+        Command::Badge(command) => with_gateway(&connection, async |client| people::badge::run(client, command, json).await),
+        Command::Person(command) => with_gateway(&connection, async |client| people::person::run(client, command, json).await),
+        Command::Token(command) => with_gateway(&connection, async |client| people::token::run(client, command, json).await),
+        Command::Status => with_gateway(&connection, async |client| gateways::status::run(client, json).await),
+        Command::People(args) => with_gateway(&connection, async |client| people::person::list(client, args, json).await),
+        Command::Alarms(args) => with_gateway(&connection, async |client| doors::alarms::run(client, args, json).await),
+        Command::Open(args) => with_gateway(&connection, async |client| doors::door_mode::open(client, args, json).await),
         Command::Lockdown { lockdown, end } => {
             let command = if end { DoorModeCommand::EndLockdown(lockdown) } else { DoorModeCommand::Lockdown(lockdown) };
-            with_gateway(&connection, async |client| door_mode::run(client, command, json).await)
+            with_gateway(&connection, async |client| doors::door_mode::run(client, command, json).await)
         }
-        Command::Get(args) => with_gateway(&connection, async |client| get::run(client, args, json).await),
-        Command::Apply(args) => with_gateway(&connection, async |client| apply::run(client, args, json).await),
-        Command::Delete(args) => with_gateway(&connection, async |client| delete::run(client, args, json).await),
+        Command::Get(args) => with_gateway(&connection, async |client| resources::get::run(client, args, json).await),
+        Command::Apply(args) => with_gateway(&connection, async |client| resources::apply::run(client, args, json).await),
+        Command::Delete(args) => with_gateway(&connection, async |client| resources::delete::run(client, args, json).await),
         Command::Flow(command) => flow::run(&connection, command, json),
-        Command::Library(command) => with_gateway(&connection, async |client| library::run(client, command, json).await),
+        Command::Library(command) => with_gateway(&connection, async |client| resources::library::run(client, command, json).await),
         Command::Instance(command) => with_gateway(&connection, async |client| instance::run(client, command, json).await),
         Command::WorkItem(command) => with_gateway(&connection, async |client| work_item::run(client, command, json).await),
-        Command::Visit(command) => with_gateway(&connection, async |client| visit::run(client, command, json).await),
-        Command::Device(command) => with_gateway(&connection, async |client| device::run(client, command, json).await),
-        Command::Site(command) => with_gateway(&connection, async |client| site::run(client, command, json).await),
-        Command::Organisation(command) => with_gateway(&connection, async |client| organisation::run(client, command, json).await),
-        Command::Mail(command) => with_gateway(&connection, async |client| mail::run(client, command, json).await),
-        Command::Credential(command) => with_gateway(&connection, async |client| credential::run(client, command, json).await),
-        Command::Credentials(command) => with_gateway(&connection, async |client| rotation::rotate_secrets(client, command, json).await),
-        Command::Access(command) => with_gateway(&connection, async |client| access::run(client, command, json).await),
-        Command::Block(command) => with_gateway(&connection, async |client| block::run(client, command, json).await),
-        Command::Area(command) => with_gateway(&connection, async |client| area::run(client, command, json).await),
-        Command::Monitor(command) => with_gateway(&connection, async |client| monitor::run(client, command, json).await),
-        Command::DoorMode(command) => with_gateway(&connection, async |client| door_mode::run(client, command, json).await),
-        Command::Emergency(emergency::EmergencyCommand::Ready { plan }) => emergency::print_ready(&plan),
-        Command::Emergency(command) => with_gateway(&connection, async |client| emergency::run(client, command, json).await),
-        Command::Client(command) => with_gateway(&connection, async |client| service_client::run(client, command, json).await),
-        Command::Webhook(command) => webhook::run(&connection, command, json),
-        Command::Connection(command) => with_gateway(&connection, async |client| connection::run(client, command, json).await),
-        Command::Connector(command) => connector::run(command, json),
-        Command::Change(command) => with_gateway(&connection, async |client| change::run(client, command, json).await),
-        Command::Policy(command) => with_gateway(&connection, async |client| policy::run(client, command, json).await),
-        Command::Profile(command) => profile::run(command, json),
-        Command::Record(args) => with_gateway(&connection, async |client| recording::record(client, args, json).await),
-        Command::Replay(args) => on_deep_stack(move || recording::replay(&args, json)),
-        Command::Audit(command) => audit::run(&connection, command, json),
-        Command::History(command) => with_gateway(&connection, async |client| history::run(client, command, json).await),
-        Command::Mesh(command) => mesh::run(&connection, command, json),
-        Command::Backup(args) => with_gateway(&connection, async |client| backup::backup(client, &args, json).await),
-        Command::Restore(args) => backup::restore(&connection.config_file(), &args, Actor::new("local"), json),
-        Command::Recover(args) => backup::recover(&connection.config_file(), &args, Actor::new("local"), json),
+        Command::Visit(command) => with_gateway(&connection, async |client| visits::visit::run(client, command, json).await),
+        Command::Device(command) => with_gateway(&connection, async |client| devices::device::run(client, command, json).await),
+        Command::Site(command) => with_gateway(&connection, async |client| resources::site::run(client, command, json).await),
+        Command::Organisation(command) => {
+            with_gateway(&connection, async |client| resources::organisation::run(client, command, json).await)
+        }
+        Command::Mail(command) => with_gateway(&connection, async |client| systems::mail::run(client, command, json).await),
+        Command::Credential(command) => with_gateway(&connection, async |client| doors::credential::run(client, command, json).await),
+        Command::Credentials(command) => {
+            with_gateway(&connection, async |client| gateways::rotation::rotate_secrets(client, command, json).await)
+        }
+        Command::Access(command) => with_gateway(&connection, async |client| doors::access::run(client, command, json).await),
+        Command::Block(command) => with_gateway(&connection, async |client| doors::block::run(client, command, json).await),
+        Command::Area(command) => with_gateway(&connection, async |client| doors::area::run(client, command, json).await),
+        Command::Monitor(command) => with_gateway(&connection, async |client| devices::monitor::run(client, command, json).await),
+        Command::DoorMode(command) => with_gateway(&connection, async |client| doors::door_mode::run(client, command, json).await),
+        Command::Emergency(doors::emergency::EmergencyCommand::Ready { plan }) => doors::emergency::print_ready(&plan),
+        Command::Emergency(command) => with_gateway(&connection, async |client| doors::emergency::run(client, command, json).await),
+        Command::Client(command) => with_gateway(&connection, async |client| devices::service_client::run(client, command, json).await),
+        Command::Webhook(command) => systems::webhook::run(&connection, command, json),
+        Command::Connection(command) => with_gateway(&connection, async |client| systems::connection::run(client, command, json).await),
+        Command::Connector(command) => systems::connector::run(command, json),
+        Command::Change(command) => with_gateway(&connection, async |client| resources::change::run(client, command, json).await),
+        Command::Policy(command) => with_gateway(&connection, async |client| resources::policy::run(client, command, json).await),
+        Command::Profile(command) => devices::profile::run(command, json),
+        Command::Record(args) => with_gateway(&connection, async |client| devices::recording::record(client, args, json).await),
+        Command::Replay(args) => on_deep_stack(move || devices::recording::replay(&args, json)),
+        Command::Audit(command) => records::audit::run(&connection, command, json),
+        Command::History(command) => with_gateway(&connection, async |client| records::history::run(client, command, json).await),
+        Command::Mesh(command) => gateways::mesh::run(&connection, command, json),
+        Command::Backup(args) => with_gateway(&connection, async |client| gateways::backup::backup(client, &args, json).await),
+        Command::Restore(args) => gateways::backup::restore(&connection.config_file(), &args, Actor::new("local"), json),
+        Command::Recover(args) => gateways::backup::recover(&connection.config_file(), &args, Actor::new("local"), json),
         Command::Upgrade { check: false } => {
             Err(error::usage_error("run `spalla upgrade --check`, then install the new package on each machine").into())
         }
-        Command::Upgrade { check: true } => with_gateway(&connection, async |client| upgrade::check(client, json).await),
-        Command::SupportBundle(args) => runtime()?.block_on(support::run(&connection, &args, json)),
+        Command::Upgrade { check: true } => with_gateway(&connection, async |client| gateways::upgrade::check(client, json).await),
+        Command::SupportBundle(args) => runtime()?.block_on(gateways::support::run(&connection, &args, json)),
         Command::Completion { shell } => Ok(reference::completion(shell)),
         Command::Commands => Ok(reference::list_commands()),
         Command::Manual { folder } => reference::manual(&folder),

@@ -3,8 +3,8 @@
 //! Only a whole name counts, in upper or lower case, and an id always wins. Any other text stays as it is, and so does every text if the
 //! gateway refuses the lookup: the command itself then reports what is wrong.
 
-use super::client::Client;
-use super::error::usage_error;
+use crate::cli::client::Client;
+use crate::cli::error::usage_error;
 use anyhow::{Result, bail};
 use spalla_api::devices::list::{DeviceQuery, ListDevices};
 use spalla_api::people::list::{ListPeople, PersonQuery};

@@ -1,7 +1,7 @@
 //! `spalla commands`, `spalla completion` and `spalla manual`: all commands, for people, shells and `man`.
 
-use super::Cli;
-use super::output::outln;
+use crate::cli::Cli;
+use crate::cli::output::outln;
 use anyhow::{Context, Result};
 use clap::CommandFactory;
 use std::path::Path;

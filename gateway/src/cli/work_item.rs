@@ -1,8 +1,8 @@
 //! `spalla work-item list|complete|duty`.
 
-use super::client::Client;
-use super::input::json_argument;
-use super::output::{self, Column, cell, outln};
+use crate::cli::client::Client;
+use crate::cli::input::json_argument;
+use crate::cli::output::{self, Column, cell, outln};
 use anyhow::Result;
 use spalla_api::PageQuery;
 use spalla_api::access::rules::Titled;

@@ -17,10 +17,10 @@ mod test;
 #[cfg(test)]
 mod untidy_input_tests;
 
-use super::client::{Client, Connection};
-use super::error::usage_error;
-use super::output::{self, Column, cell, outln};
-use super::with_gateway;
+use crate::cli::client::{Client, Connection};
+use crate::cli::error::usage_error;
+use crate::cli::output::{self, Column, cell, outln};
+use crate::cli::with_gateway;
 use anyhow::{Result, bail};
 use spalla_api::Data;
 use spalla_api::flows::versions::{FlowChanged, FlowQuery, FlowRow, ListFlows, RemoveFlow, SwitchFlow};

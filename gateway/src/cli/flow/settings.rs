@@ -3,8 +3,8 @@
 use crate::cli::client::Client;
 use crate::cli::error::usage_error;
 use crate::cli::input::read_text;
-use crate::cli::library::print_change;
 use crate::cli::output::{self, cell, outln};
+use crate::cli::resources::library::print_change;
 use anyhow::{Result, bail};
 use serde_json::{Value, json};
 use spalla_api::flows::settings::{ChangeFlowSettings, FlowSettingsQuery, FlowSettingsView, SettingView, SettingsChange, ShowFlowSettings};

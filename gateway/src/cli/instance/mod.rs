@@ -4,9 +4,9 @@ mod operate;
 mod show;
 mod tree;
 
-use super::client::Client;
-use super::input::json_argument;
-use super::output::{self, cell, outln};
+use crate::cli::client::Client;
+use crate::cli::input::json_argument;
+use crate::cli::output::{self, cell, outln};
 use anyhow::Result;
 use operate::{Operation, Target};
 use show::ShowArgs;

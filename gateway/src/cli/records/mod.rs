@@ -1,0 +1,4 @@
+//! The audit trail and the history.
+
+pub mod audit;
+pub mod history;

@@ -1,0 +1,4 @@
+//! Visits, singly and as lists.
+
+pub mod visit;
+pub mod visit_list;
