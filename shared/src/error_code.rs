@@ -1,4 +1,4 @@
-//! The codes of errors that the API, the command line and the pages report. `gateway/docs/errors.md` explains each.
+//! The codes of errors that the API, the command line and the pages report. `gateway/docs/reference/errors.md` explains each.
 
 use serde::{Deserialize, Serialize};
 use std::fmt;

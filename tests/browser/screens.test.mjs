@@ -33,7 +33,7 @@ const SCREENS = {
     "/entries/ENTRY", "/entries/ENTRY/correct", "/entries/ENTRY/back", "/entries/ENTRY/pass", "/settings/registers", "/settings/registers/edit?name=repair",
     "/access/rules/mornings", "/access/schedules/mornings", "/access/groups/cleaners", "/access/holidays/closed", "/doors/hq/lock-orion/control", "/settings/tokens",
     "/duty", "/duty/new", "/duty/rotas/host",
-    "/access/systems/stairs", "/access/systems/stairs/levels", "/machine", "/help", "/help/devices", "/help/errors", "/help/reference/commands", "/style",
+    "/access/systems/stairs", "/access/systems/stairs/levels", "/machine", "/help", "/help/devices", "/help/reference/errors", "/help/reference/commands", "/style",
   ],
 };
 // `PAGES=settings` checks only the addresses that match.

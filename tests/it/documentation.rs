@@ -61,6 +61,11 @@ fn all_commands_in_the_documents_exist() {
     assert!(commands.len() > 200, "found only {} commands", commands.len());
 }
 
+/// The pages whose commands run in one mesh. Each finds the mesh as the pages before it have left it.
+const FOLLOWED: &str = "\
+    people leavers privacy-requests reference/people sites reference/sites connectors reference/connectors writing-connectors \
+    operations add-gateway replace-gateway restart-gateways archive-history backup restore recovery reference/operations";
+
 /// Commands of the manuals that the test does not run, and the reason.
 const NOT_RUN: &[(&str, &str)] = &[
     ("spalla run --new-mesh", "only before the first start of a mesh"),
@@ -68,7 +73,7 @@ const NOT_RUN: &[(&str, &str)] = &[
     ("spalla mesh restart-turn", "waits for a minute after a change of the leader"),
     ("spalla mesh demote NODE", "needs two voters"),
     ("spalla delete KIND NAME", "the next command is an example"),
-    ("spalla recover", "names the command that operations.md explains"),
+    ("spalla recover", "names the command that recovery.md explains"),
     ("spalla login", "waits for a browser"),
     ("spalla login --person anna@example.com", "the commands before it erase her"),
     ("spalla block add --card 4711 --reason TEXT", "no one in the example has a card"),
@@ -133,9 +138,7 @@ async fn the_commands_of_the_manuals_work() {
     std::fs::copy(document::repository().join("config/people.yaml"), reader.folder.path().join("people.yaml")).expect("a copy");
     let mut seen = BTreeSet::new();
     let mut not_run = BTreeSet::new();
-    for document in
-        ["people", "reference/people", "sites", "reference/sites", "connectors", "writing-connectors", "operations", "reference/operations"]
-    {
+    for document in FOLLOWED.split_whitespace() {
         let is_skipped = |command: &Command| {
             let reason = NOT_RUN.iter().find(|(text, _)| command.text == *text);
             not_run.extend(reason.map(|(text, _)| *text));

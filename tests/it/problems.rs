@@ -32,7 +32,7 @@ pub fn simulate_machine(mesh: &mut Mesh) -> Machine {
 
 #[test]
 fn every_kind_of_problem_has_its_texts_and_a_row_in_the_manual() {
-    let manual = include_str!("../../gateway/docs/problems.md");
+    let manual = include_str!("../../gateway/docs/reference/problems.md");
     let mut codes = std::collections::BTreeSet::new();
     for kind in spalla_node::api::problems::kinds() {
         assert!(codes.insert(kind.code), "two sources have the kind `{}`", kind.code);

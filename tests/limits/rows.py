@@ -10,7 +10,7 @@ REPOSITORY = HERE.parents[1]
 
 def documented():
     """The first cell of each row, without links and backticks."""
-    cells = re.findall(r"^\| (.+?) \|", (REPOSITORY / "gateway/docs/limits.md").read_text(), re.MULTILINE)
+    cells = re.findall(r"^\| (.+?) \|", (REPOSITORY / "gateway/docs/reference/limits.md").read_text(), re.MULTILINE)
     return [re.sub(r"\[([^]]+)]\([^)]+\)", r"\1", cell).replace("`", "") for cell in cells if cell != "what"]
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks that input beyond the limits of gateway/docs/limits.md is refused, within caps on CPU time and memory.
+"""Checks that input beyond the limits of gateway/docs/reference/limits.md is refused, within caps on CPU time and memory.
 
 Needs Linux and `openssl`. Usage: run.py PROGRAM [PATTERN], where the pattern selects cases by their names.
 """

@@ -1,5 +1,5 @@
 //! The control plane: it receives the reports of many meshes, shows them, and sends requests, rollouts and lockdowns to them. It never has
-//! access to the log or the state of a gateway. `gateway/docs/cloud.md` describes the topics.
+//! access to the log or the state of a gateway. `gateway/docs/reference/cloud.md` describes the topics.
 //!
 //! ```text
 //! gateway -> MQTT broker -> ingest (may it? decode) -> store: one transaction for many reports -> api -> pages

@@ -170,7 +170,7 @@ fn every_door_declares_its_cover_in_a_fire_and_in_a_lockdown() {
         covers.push(format!("| `{}` | {} | {} |", door.name, released.as_str(), locked_down.as_str()));
     }
     assert!(covers.len() > 20);
-    let manual = include_str!("../../docs/door-profiles.md");
+    let manual = include_str!("../../docs/reference/door-profiles.md");
     for row in covers {
         assert!(manual.contains(&row), "door-profiles.md lacks the row {row}");
     }

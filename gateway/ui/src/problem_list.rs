@@ -7,7 +7,7 @@ use spalla_shared::health::{Problem, ProblemKind};
 use spalla_shared::id::SiteId;
 use spalla_shared::verb::Verb;
 
-const NO_LIST: ProblemKind = ProblemKind::warning("no-list", Verb::Mesh, "/help/operations#rolling-restarts-and-upgrades");
+const NO_LIST: ProblemKind = ProblemKind::warning("no-list", Verb::Mesh, "/help/restart-gateways");
 
 /// A control plane also shows gateways of older releases. They have no list, so none of their buildings is known to be well.
 pub async fn read(client: &Client) -> Result<Vec<Problem>, ApiRefusal> {

@@ -18,7 +18,7 @@ fn codes_after(source: &str, call: &str) -> Vec<String> {
 
 #[test]
 fn every_error_code_has_a_cause_and_a_remedy() {
-    let page = std::fs::read_to_string(repository().join("gateway/docs/errors.md")).expect("the page");
+    let page = std::fs::read_to_string(repository().join("gateway/docs/reference/errors.md")).expect("the page");
     let (of_requests, of_flows) = page.split_once("## Errors in flows").expect("two tables");
     let mut files = Vec::new();
     ["shared", "gateway"].iter().for_each(|folder| collect(&repository().join(folder), &["rs"], &mut files));

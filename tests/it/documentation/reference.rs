@@ -126,7 +126,7 @@ async fn the_reference_of_metrics_is_current() {
     let comments = |prefix| metrics.lines().filter_map(move |line| line.strip_prefix(prefix)?.split_once(' '));
     let mut page = String::from(
         "Every gateway serves these metrics at `/metrics`. Those of the mesh are the same at all gateways, so do not add them up. The others\n\
-         describe one gateway since its start. See also [Monitoring](../installation.md#monitoring).\n\n| metric | type | meaning |\n|---|---|---|\n",
+         describe one gateway since its start. See also [Monitoring](installation.md#monitoring).\n\n| metric | type | meaning |\n|---|---|---|\n",
     );
     // Earlier names have no type.
     let helps = comments("# HELP ").filter(|(name, _)| metrics.contains(&format!("# TYPE {name} ")));

@@ -77,7 +77,7 @@ async fn a_refused_form_has_an_address_until_it_succeeds(olga: &Browser, otto: &
     assert!(address.starts_with("/settings?edit=&shown="), "{address}");
     for _ in 0..2 {
         let text = olga.page(&address).await;
-        assert!(text.contains("/help/errors#invalid") && text.contains("kind: wrong</textarea>"), "{text}");
+        assert!(text.contains("/help/reference/errors#invalid") && text.contains("kind: wrong</textarea>"), "{text}");
     }
     assert_eq!(otto.get(&address).await.location, "/settings?edit=&done=answer-expired", "typed texts are for one session only");
     let second = olga.post(&address, "/settings", &typed).await.location;
@@ -93,7 +93,10 @@ async fn a_refused_form_has_an_address_until_it_succeeds(olga: &Browser, otto: &
 async fn a_page_shows_why_its_form_was_refused(olga: &Browser) {
     let refused = olga.submit("/settings", "/delete", &[("kind", "profile"), ("name", "qr-reader")]).await;
     let reason = between(&refused.text, "<p class=\"banner bad\"", "</p>");
-    assert!(refused.status == 200 && reason.contains("/help/errors#conflict") && refused.text.contains("Headquarters"), "{refused:?}");
+    assert!(
+        refused.status == 200 && reason.contains("/help/reference/errors#conflict") && refused.text.contains("Headquarters"),
+        "{refused:?}"
+    );
     assert_eq!(olga.post("/settings", "/delete", &[("kind", "role"), ("name", "porter")]).await.location, "/settings?done=deleted");
 }
 
@@ -208,7 +211,7 @@ async fn building_organisation_and_mail_server_are_changed(olga: &Browser) {
     }
 
     let organisation = |days| [("title", "Acme Ltd"), ("visits_kept_days", days)];
-    assert!(save("/settings/organisation", &organisation("many")).await.text.contains("/help/errors#invalid"));
+    assert!(save("/settings/organisation", &organisation("many")).await.text.contains("/help/reference/errors#invalid"));
     assert!(save("/settings/organisation", &organisation("30")).await.text.contains("Acme Ltd<small>"));
     for (typed, stored) in [("400", "400"), ("a year", "400"), ("7", "400"), ("", "")] {
         save("/settings/organisation", &[&organisation("30")[..], &[("leavers_kept_days", typed)]].concat()).await;

@@ -39,7 +39,7 @@ async fn an_operator_connects_and_operates_a_mesh_from_the_pages() {
     assert!(olga.page("/search?text=x").await.contains("role=\"alert\""), "the text is too short");
     let help = olga.page("/help").await.replace("&#x2f;", "/");
     assert!(between(&help, "id=\"own-guides\"", "</section>").contains("/help/cloud") && help.contains("href=\"/meshes\""), "{help}");
-    assert!(olga.page("/help/cloud").await.contains("href=\"/api/v1/openapi.json\""));
+    assert!(olga.page("/help/reference/cloud").await.contains("href=\"/api/v1/openapi.json\""));
     operators_and_rollouts_are_managed(&olga).await;
 
     olga.other_cookies = "; spalla_mesh=example/campus".into();

@@ -115,7 +115,11 @@ async fn an_opening_names_its_door(gus: &Browser) {
     assert!(between(&opened.text, "<p id=\"opening\"", "</p>").contains("Room 1017"), "{}", opened.location);
     until("the door has a history", async || gus.page("/doors/hq/door-1017").await.contains("Cleaning").then_some(())).await;
     let refused = gus.submit("/doors", "/doors/open", &form(" ")).await;
-    assert!(refused.location.starts_with("/doors?site=hq&shown=") && refused.text.contains("/help/errors#"), "{}", refused.location);
+    assert!(
+        refused.location.starts_with("/doors?site=hq&shown=") && refused.text.contains("/help/reference/errors#"),
+        "{}",
+        refused.location
+    );
 }
 
 async fn an_acknowledged_alarm_is_among_those_of_all_flows(gus: &Browser) {

@@ -1,6 +1,6 @@
 //! Many simulated buildings at one control plane. Measures the time until events are acknowledged, and what the control plane needs.
 //!
-//! The buildings use only what gateway/docs/cloud.md describes: messages are written here as JSON, without the types of the gateways.
+//! The buildings use only what gateway/docs/reference/cloud.md describes: messages are JSON, without the types of the gateways.
 
 use super::program::Program;
 use super::report::Report;

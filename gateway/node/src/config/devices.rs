@@ -317,13 +317,13 @@ mod tests {
         assert_eq!(limits.write_timeout, Duration::from_millis(1500));
     }
 
-    /// `docs/broker.md` lists every limit with its default and range.
+    /// `docs/reference/broker.md` lists every limit with its default and range.
     #[test]
     fn every_limit_is_documented() {
-        let page = include_str!("../../../docs/broker.md");
+        let page = include_str!("../../../docs/reference/broker.md");
         for Bound { name, default, min, max, .. } in DeviceLimits::default().bounds() {
             let row = format!("| `{name}` | {default} | {min} to {max} |");
-            assert!(page.contains(&row), "gateway/docs/broker.md has no row\n{row}");
+            assert!(page.contains(&row), "gateway/docs/reference/broker.md has no row\n{row}");
         }
     }
 }

@@ -83,7 +83,7 @@ allow_anonymous = false
 # client_required = false
 # client_crl = "tls/devices-crl.pem"
 
-# Limits of the device listeners. gateway/docs/broker.md describes all limits and their ranges.
+# Limits of the device listeners. gateway/docs/reference/broker.md describes all limits and their ranges.
 # [devices.limits]
 {limits}
 
@@ -114,7 +114,7 @@ token_file = "api.token"
 [credentials]
 key_file = "credentials.key"
 
-# Secrets of flows and webhooks: one file per secret, named like the secret. gateway/docs/security.md describes their content.
+# Secrets of flows and webhooks: one file per secret, named like the secret. gateway/docs/reference/security.md describes their content.
 [secrets]
 folder = "secrets"
 

@@ -16,7 +16,7 @@ const WITNESS_SILENT: ProblemKind = ProblemKind::serious("witness-silent", Verb:
 const CUT_OFF: ProblemKind = ProblemKind::serious("cut-off", Verb::Mesh, "/help/troubleshooting/cut-off", PATIENCE_S);
 const NO_LEADER: ProblemKind =
     ProblemKind::serious("no-leader", Verb::Mesh, "/help/troubleshooting/warnings#changes-are-refused", PATIENCE_S);
-const NOT_LISTED: ProblemKind = ProblemKind::warning("not-listed", Verb::Mesh, "/help/operations#rolling-restarts-and-upgrades");
+const NOT_LISTED: ProblemKind = ProblemKind::warning("not-listed", Verb::Mesh, "/help/restart-gateways");
 
 pub const SOURCE: Source =
     Source { kinds: &[BUILDING_SILENT, GATEWAY_SILENT, WITNESS_SILENT, CUT_OFF, NO_LEADER, NOT_LISTED], find: Find::InMesh(find) };

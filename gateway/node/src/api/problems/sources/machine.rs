@@ -16,17 +16,17 @@ const CERTIFICATE_NOTICE_MS: u64 = 28 * 24 * HOUR_MS;
 /// The longest day, and an hour to make the next backup.
 const BACKUP_AGE_MAX_MS: u64 = 26 * HOUR_MS;
 
-const CERTIFICATE: ProblemKind = ProblemKind::serious("certificate-expiring", Verb::Mesh, "/help/security#rotation", 600);
+const CERTIFICATE: ProblemKind = ProblemKind::serious("certificate-expiring", Verb::Mesh, "/help/reference/security#rotation", 600);
 /// The second attempt is made after a quarter of an hour.
 const BACKUP_FAILED: ProblemKind = ProblemKind::serious("backup-failed", Verb::Mesh, "/settings/backups", 1_200);
 const BACKUP_OVERDUE: ProblemKind = ProblemKind::serious("backup-overdue", Verb::Mesh, "/settings/backups", 3_600);
 const CLOUD: ProblemKind =
     ProblemKind::warning("cloud-unreachable", Verb::Mesh, "/help/troubleshooting/warnings#the-cloud-cannot-be-reached");
-const HEARTBEAT: ProblemKind = ProblemKind::warning("heartbeat-failing", Verb::Mesh, "/help/problems#a-single-gateway");
-const EXPORT: ProblemKind = ProblemKind::notice("export-needed", Verb::Export, "/help/operations#how-long-history-is-kept");
-const HISTORY_ROOM: ProblemKind = ProblemKind::warning("history-does-not-fit", Verb::Mesh, "/help/operations#how-long-history-is-kept");
+const HEARTBEAT: ProblemKind = ProblemKind::warning("heartbeat-failing", Verb::Mesh, "/help/problems");
+const EXPORT: ProblemKind = ProblemKind::notice("export-needed", Verb::Export, "/help/archive-history");
+const HISTORY_ROOM: ProblemKind = ProblemKind::warning("history-does-not-fit", Verb::Mesh, "/help/archive-history");
 const READINGS: ProblemKind = ProblemKind::serious("readings-not-kept", Verb::Mesh, "/help/reference/monitors#kept-readings", 300);
-const PLAIN_MQTT: ProblemKind = ProblemKind::notice("plain-mqtt", Verb::Mesh, "/help/security");
+const PLAIN_MQTT: ProblemKind = ProblemKind::notice("plain-mqtt", Verb::Mesh, "/help/reference/security");
 
 pub const SOURCE: Source = Source {
     kinds: &[CERTIFICATE, BACKUP_FAILED, BACKUP_OVERDUE, CLOUD, HEARTBEAT, EXPORT, HISTORY_ROOM, READINGS, PLAIN_MQTT],

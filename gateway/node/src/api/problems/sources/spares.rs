@@ -5,10 +5,11 @@ use crate::api::problems::source::{Answer, Find, Source, Survey};
 use spalla_shared::health::{Problem, ProblemKind};
 use spalla_shared::verb::Verb;
 
-const TWO_VOTERS: ProblemKind = ProblemKind::warning("two-voters", Verb::Mesh, "/help/operations#quorum");
+const TWO_VOTERS: ProblemKind = ProblemKind::warning("two-voters", Verb::Mesh, "/help/reference/operations#quorum");
 /// The gateway that has failed is reported sooner. This reminds of it after a reboot would be over.
-const NO_SPARE: ProblemKind = ProblemKind::serious("no-spare", Verb::Mesh, "/help/second-gateway#when-a-gateway-has-failed", 600);
-const ADDRESS_STUCK: ProblemKind = ProblemKind::serious("address-stuck", Verb::Mesh, "/help/second-gateway#check-it", 30);
+const NO_SPARE: ProblemKind = ProblemKind::serious("no-spare", Verb::Mesh, "/help/troubleshooting/gateway", 600);
+const ADDRESS_STUCK: ProblemKind =
+    ProblemKind::serious("address-stuck", Verb::Mesh, "/help/reference/second-gateway#what-a-building-survives", 30);
 
 pub const SOURCE: Source = Source { kinds: &[TWO_VOTERS, NO_SPARE], find: Find::InMesh(find) };
 pub const ADDRESS_SOURCE: Source = Source { kinds: &[ADDRESS_STUCK], find: Find::AtEachGateway(find_stuck_address) };

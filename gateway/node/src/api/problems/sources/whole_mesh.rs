@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 const TOKENS: &str = "/settings/tokens";
 
 const STOPPED: ProblemKind = ProblemKind::warning("flows-stopped", Verb::Flows, "/flows");
-const RESTORED: ProblemKind = ProblemKind::warning("restored", Verb::People, "/help/operations#restore");
+const RESTORED: ProblemKind = ProblemKind::warning("restored", Verb::People, "/help/restore");
 const TOKEN_EXPIRED: ProblemKind = ProblemKind::warning("token-expired", Verb::People, TOKENS);
 const TOKEN_KNOWN: ProblemKind = ProblemKind::warning("token-known-to-leaver", Verb::People, TOKENS);
 const TOKEN_EXPIRING: ProblemKind = ProblemKind::notice("token-expiring", Verb::People, TOKENS);
