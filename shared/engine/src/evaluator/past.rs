@@ -10,6 +10,7 @@ use crate::doors::blocks;
 use crate::doors::rules::{self, policies};
 use crate::people::badges::lookup;
 use crate::state::State;
+use crate::state::block::BlockTarget;
 use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{DeviceId, PersonId};
 use spalla_shared::resource::policy::PolicyMode;
@@ -28,6 +29,8 @@ pub struct Answer {
     pub people: BTreeMap<PersonId, Entitled>,
     /// When a block or a denying rule kept a person out, also with a pass.
     pub kept_out: BTreeMap<PersonId, Periods>,
+    /// When each block was in force. It also has visitors and passes, which are in no other field.
+    pub blocked: BTreeMap<BlockTarget, Periods>,
     /// When a schedule unlocked the door for everybody.
     pub unlocked: Periods,
     /// When the door demanded a PIN.
@@ -56,11 +59,22 @@ pub struct Past {
     /// From when on everybody is evaluated, and from when on some are.
     evaluated_from: Timestamp,
     people_evaluated_from: BTreeMap<PersonId, Timestamp>,
+    /// By the id of the block: the lifts that were undone.
+    lifted_at: BTreeMap<Arc<str>, Timestamp>,
     answer: Answer,
 }
 
 /// All about a person that counts at the door: their rules for it, some of their keys, their badges, and which of these are blocked.
 type Standing = (Vec<Arc<str>>, Person, Vec<(Badge, bool)>, bool);
+
+impl Answer {
+    /// The part of `valid` during which neither a pass nor its holder was blocked.
+    pub fn without_blocks(&self, valid: Periods, holder: &str, credential: &str) -> Periods {
+        let targets = [BlockTarget::person(holder), BlockTarget::Medium(credential.into())];
+        let blocks = targets.iter().filter_map(|target| self.blocked.get(target));
+        blocks.fold(valid, |valid, blocked| valid.combine(Operation::Without, blocked))
+    }
+}
 
 impl Past {
     /// `today`: the state of the mesh group.
@@ -77,6 +91,7 @@ impl Past {
             at: Timestamp::MAX,
             evaluated_from: period.end,
             people_evaluated_from: BTreeMap::new(),
+            lifted_at: BTreeMap::new(),
             answer: Answer::default(),
         }
     }
@@ -89,6 +104,11 @@ impl Past {
             concerns_door |= match step {
                 Step::Resource { key, changes, is_new } => self.undo_resource(&key, &changes, is_new),
                 Step::Block { id, target, is_added } => {
+                    if is_added {
+                        self.note_block(&id, target.clone());
+                    } else {
+                        self.lifted_at.insert(id.clone(), self.at);
+                    }
                     let people = Vec::from_iter(undo::blocked_person(&self.state, &target, at));
                     self.change_people(&people, |state| undo::set_block(state, &id, &target, !is_added))
                 }
@@ -101,7 +121,18 @@ impl Past {
     pub fn finish(mut self) -> Answer {
         self.at = self.numbers.table.window.start;
         self.evaluate_all();
+        let older: Vec<_> = self.state.all_blocks().map(|block| (block.id.clone(), block.target.clone())).collect();
+        for (id, target) in older {
+            self.note_block(&id, target);
+        }
         self.answer
+    }
+
+    /// Notes that a block was in force from the time of the last record until it was lifted.
+    fn note_block(&mut self, id: &str, target: BlockTarget) {
+        let end = self.lifted_at.remove(id).unwrap_or(self.numbers.table.window.end);
+        let blocked = self.answer.blocked.entry(target).or_default();
+        *blocked = blocked.combine(Operation::Either, &Periods::of(self.at..end));
     }
 
     fn undo_resource(&mut self, key: &ResourceKey, changes: &Value, is_new: bool) -> bool {

@@ -1,6 +1,7 @@
 //! Both answers are compared with what a door decides when a card is shown to it, for a change of each kind that bears on access.
 
 use super::past::{ACTIONS, Past};
+use super::periods::Periods;
 use super::preview::{self, EffectKind, Preview};
 use super::readers::DoorFormats;
 use crate::command::{BlockCommand, Command};
@@ -308,6 +309,31 @@ fn a_restriction_of_a_person_holds_for_a_pass_under_any_of_their_names() {
             let is_kept_out = restrictions::binding(&mesh.state, holder).iter().any(|person| past.kept_out.contains_key(&person.id));
             assert_eq!(is_kept_out, ["block", ban].contains(&restriction), "{holder}: {restriction}");
         }
+    }
+}
+
+#[test]
+fn a_pass_does_not_count_while_it_or_its_visitor_is_blocked() {
+    let hour = |hours: u64| Timestamp(START).plus(hours * HOUR_MS);
+    for target in [BlockTarget::person("visitor-7"), BlockTarget::Medium("credential-7".into())] {
+        let mut mesh = hospital();
+        let first = mesh.records.len();
+        mesh.at = hour(2);
+        block(&mut mesh, target);
+        let mut times = vec![mesh.at; mesh.records.len() - first];
+        let unlifted = Past::new(mesh.state.clone(), DeviceId::new("hq/ward"), hour(3)..hour(6)).finish();
+        assert!(unlifted.without_blocks(Periods::of(hour(3)..hour(6)), "visitor-7", "credential-7").is_empty());
+
+        mesh.at = hour(4);
+        mesh.apply(Command::Block(BlockCommand::Lift { id: "b".into(), by: Actor::system() })).reply.unwrap();
+        times.resize(mesh.records.len() - first, mesh.at);
+        let mut past = Past::new(mesh.state.clone(), DeviceId::new("hq/ward"), hour(1)..hour(6));
+        undo_all(&mut past, &mesh.records[first..], &times);
+        let answer = past.finish();
+        let valid = Periods::of(hour(1)..hour(6));
+        let usable = answer.without_blocks(valid.clone(), "visitor-7", "credential-7");
+        assert_eq!(Vec::from_iter(usable.iter()), [hour(1)..hour(2), hour(4)..hour(6)]);
+        assert_eq!(answer.without_blocks(valid.clone(), "visitor-8", "credential-8"), valid);
     }
 }
 

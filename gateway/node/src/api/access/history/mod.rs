@@ -127,8 +127,8 @@ async fn work_out(app: &App, principal: &Principal, door: DeviceId, query: &Door
     if records.is_empty() && !mesh.has_device(&door) {
         return Err(ApiError::not_found(format!("there is no door `{door}`; list devices with `spalla device list`")));
     }
-    let Answer { people: mut entitled, kept_out, unlocked, pin, two_people } = answer;
-    let passes = passes::at_door(app, &door, &period).await.map_err(internal)?;
+    let passes = passes::at_door(app, &door, &period, &answer).await.map_err(internal)?;
+    let Answer { people: mut entitled, kept_out, unlocked, pin, two_people, .. } = answer;
     for (holder, times) in &passes {
         let bound_by = if kept_out.is_empty() { Vec::new() } else { restrictions::binding(&mesh, holder) };
         let restricted = bound_by.iter().filter_map(|person| kept_out.get(&person.id));

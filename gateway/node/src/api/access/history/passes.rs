@@ -1,6 +1,7 @@
 //! The passes to which flows had granted a door, from the trails of the mesh and of this gateway's building.
 
 use crate::api::App;
+use spalla_engine::evaluator::past::Answer;
 use spalla_engine::evaluator::periods::{Operation, Periods};
 use spalla_history::{AuditFilter, AuditRow, HistoryError};
 use spalla_shared::audit::AuditAction;
@@ -12,8 +13,14 @@ use std::ops::Range;
 
 const RECORDS_PER_QUERY: u32 = 1_000;
 
-/// By holder: from the grant until its end or its revocation. The conditions of a visit can have kept the door shut for a part of that.
-pub(super) async fn at_door(app: &App, door: &DeviceId, period: &Range<Timestamp>) -> Result<BTreeMap<PersonId, Periods>, HistoryError> {
+/// By holder: from the grant until its end or its revocation, without the times of blocks. The conditions of a visit can have kept the door
+/// shut for a part of that.
+pub(super) async fn at_door(
+    app: &App,
+    door: &DeviceId,
+    period: &Range<Timestamp>,
+    answer: &Answer,
+) -> Result<BTreeMap<PersonId, Periods>, HistoryError> {
     let mut passes: BTreeMap<PersonId, Periods> = BTreeMap::new();
     for group in [GroupId::mesh(), GroupId::of_site(&door.site())] {
         let with = |action: AuditAction| AuditFilter {
@@ -44,10 +51,11 @@ pub(super) async fn at_door(app: &App, door: &DeviceId, period: &Range<Timestamp
                 let ends = [time(grant, "until"), issue.and_then(|issue| time(issue, "validUntil")), revocation.first().map(|row| row.at)];
                 let valid =
                     starts.into_iter().flatten().fold(period.start, Ord::max)..ends.into_iter().flatten().fold(period.end, Ord::min);
-                let holder = issue.and_then(|issue| text(issue, "holder")).or_else(|| text(grant, "credential")).unwrap_or_default();
+                let credential = text(grant, "credential").unwrap_or_default();
+                let holder = issue.and_then(|issue| text(issue, "holder")).unwrap_or(credential);
                 if !valid.is_empty() {
                     let times = passes.entry(holder.strip_prefix("user:").unwrap_or(holder).into()).or_default();
-                    *times = times.combine(Operation::Either, &Periods::of(valid));
+                    *times = times.combine(Operation::Either, &answer.without_blocks(Periods::of(valid), holder, credential));
                 }
             }
             before_seq = page.next;
