@@ -22,6 +22,33 @@ async fn start_flow(node: &Node, key: &str) -> String {
 }
 
 #[tokio::test]
+async fn get_reads_what_apply_has_declared_and_names_work_like_ids() {
+    let mesh = Mesh::start(PROGRAM, &["hq"]).await;
+    let node = &mesh.nodes[0];
+    let declared = "{ kind: site, name: hq, title: Head office, time_zone: UTC }\n---\n{ kind: person, id: p1, name: Mei Chen }\n---\n\
+        { kind: person, id: p2, name: Jo Park }\n---\n{ kind: person, id: p3, name: Jo Park }";
+    assert_eq!(node.api.apply(declared).await.status, 200);
+    let run = |arguments: &[&str]| exit_code_and_output(&node.cli(arguments));
+
+    for kind in spalla_shared::resource::ResourceKind::ALL.map(|kind| kind.as_str()).into_iter().chain(["flow"]) {
+        let (code, text) = run(&["get", kind]);
+        assert!(code == Some(0) || text.contains("use `spalla "), "{kind}: {text}");
+    }
+    let (_, document) = run(&["get", "person", "mei chen"]);
+    let applied = node.api.apply(&document).await;
+    assert_eq!((&applied.data()["declared"], &applied.data()["changed"]), (&json!(["person p1"]), &json!([])), "{document}");
+
+    let (code, text) = run(&["person", "deactivate", "Jo Park"]);
+    assert!(code == Some(2) && text.contains("p2, p3"), "{text}");
+    assert_eq!(run(&["person", "deactivate", "Mei Chen"]).0, Some(0));
+    let (_, people) = run(&["people"]);
+    let deactivated: Vec<&str> = people.lines().filter(|line| line.ends_with("yes")).collect();
+    assert!(people.lines().count() == 4 && matches!(deactivated[..], [line] if line.starts_with("Mei Chen")), "{people}");
+    until("the building has no alarms", async || (run(&["alarms", "Head office"]) == (Some(0), "no open alarms\n".into())).then_some(()))
+        .await;
+}
+
+#[tokio::test]
 async fn flow_versions_traces_diagrams_and_bulk_operations() {
     let mesh = Mesh::start(PROGRAM, &["hq"]).await;
     let node = &mesh.nodes[0];

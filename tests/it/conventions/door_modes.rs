@@ -9,12 +9,12 @@ const RPC: &str = "shelly-front/rpc";
 async fn a_shelly_and_a_turnstile_follow_a_lockdown_and_a_fire() {
     let mesh = start_mesh(&["shelly-strike", "turnstile", "fire-panel", "impulse-gate"]).await;
     let node = &mesh.nodes[0];
-    for flow in ["lockdown", "end-lockdown", "fire-release", "open-for-responders"] {
+    for flow in ["lockdown", "end-lockdown", "fire-release", "open-for-responders", "open-door"] {
         let text = std::fs::read_to_string(config_folder().join(format!("site-flows/{flow}.yaml"))).expect("a flow");
         crate::isolated_site::apply(node, &text).await;
     }
     let front = declare_device(node, json!({ "id": "hq/front", "profile": "shelly-strike" })).await;
-    let gate = declare_device(node, json!({ "id": "hq/gate", "profile": "turnstile" })).await;
+    let gate = declare_device(node, json!({ "id": "hq/gate", "title": "Main gate", "profile": "turnstile" })).await;
     let panel = declare_device(node, json!({ "id": "hq/panel", "profile": "fire-panel" })).await;
     declare_device(node, json!({ "id": "hq/yard", "profile": "impulse-gate" })).await;
     let mut relay = connect_subscribed(&front, &[RPC]).await;
@@ -30,6 +30,10 @@ async fn a_shelly_and_a_turnstile_follow_a_lockdown_and_a_fire() {
     let second = node.api.get(&format!("/door-modes/hq?after={}", first.data()["next"].as_str().expect("a second page"))).await;
     assert_eq!(second.data()["doors"].as_array().map(Vec::len), Some(1));
 
+    let (opened, ()) =
+        tokio::join!(node.cli_async(&["open", "main gate", "--reason", "A courier"]), expect_command(&mut turnstile, "open"));
+    assert!(String::from_utf8_lossy(&opened.stdout).contains("hq/gate has opened"), "{opened:?}");
+
     // A flow of the mesh group ends the hold of a door that has no reading for it.
     let held = node.api.post("/door-control/hq/gate/hold", &json!({ "minutes": 60, "reason": "A delivery" })).await;
     assert_eq!(held.status, 200, "{}", held.text);
@@ -40,7 +44,7 @@ async fn a_shelly_and_a_turnstile_follow_a_lockdown_and_a_fire() {
     expect_command(&mut turnstile, "release").await;
     wait_unconfirmed(node, "").await;
 
-    cli(node, &["door-mode", "lockdown", "hq", "--reason", "A drill"]).await;
+    cli(node, &["lockdown", "hq", "--reason", "A drill"]).await;
     expect_command(&mut turnstile, "resume").await;
     tokio::join!(expect_switch(&mut relay, false), expect_command(&mut turnstile, "lockdown"));
     wait_unconfirmed(node, "hq/yard uncovered").await;
@@ -49,6 +53,8 @@ async fn a_shelly_and_a_turnstile_follow_a_lockdown_and_a_fire() {
     assert_eq!(node.api.get("/whoami").await.data()["lockdowns"][0]["not_locked"], json!(["hq/yard"]));
 
     let other = node.cli(&["door-mode", "end-lockdown", "hq", "--area", "lab", "--reason", "Over"]);
+    assert!(!other.status.success() && String::from_utf8_lossy(&other.stderr).contains("has no lockdown of the area `lab`"), "{other:?}");
+    let other = node.cli(&["lockdown", "--end", "hq", "--area", "lab", "--reason", "Over"]);
     assert!(!other.status.success() && String::from_utf8_lossy(&other.stderr).contains("has no lockdown of the area `lab`"), "{other:?}");
 
     // The mesh group knows nothing of the lockdown.
