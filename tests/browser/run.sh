@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Tests the web interface in Chromium, against real gateways. Installs what is missing. Screenshots go to target/screenshots.
 #
-#   tests/browser/run.sh                   all files except the long ones, as .ci/run does
-#   tests/browser/run.sh --long            the long ones
+#   tests/browser/run.sh                   the quick files, as .ci/run does
+#   tests/browser/run.sh --long            all others
 #   tests/browser/run.sh desk.test.mjs     only the named files. With WRITE_DOCS=1, pictures.test.mjs writes the pictures of the manual
 set -euo pipefail
 cd "$(dirname "$0")"
@@ -17,13 +17,14 @@ if [ "${#missing[@]}" -gt 0 ]; then
 fi
 cargo build --locked --manifest-path ../../Cargo.toml
 npm ci --engine-strict --loglevel=error --no-audit --no-fund
-long=(links.test.mjs enterprise-size.test.mjs pictures.test.mjs screens.test.mjs builder.test.mjs builder-lorry.test.mjs
-  food-plant-cold-store.test.mjs food-plant-outages.test.mjs food-plant-weighbridge.test.mjs food-plant-yard.test.mjs hospital-fridge.test.mjs)
-if [ "${1:-}" = --long ]; then
-  set -- "${long[@]}"
-elif [ $# = 0 ]; then
+# The scripts of the pages, and one company each for a visit, a lorry and a fire. All other files are the long ones.
+quick=(emergency-screens food-plant login keyboard live-pages roll-call desk registers setup drivers fields work-items getting-started names)
+if [ $# = 0 ]; then
+  set -- "${quick[@]/%/.test.mjs}"
+elif [ "$1" = --long ]; then
+  shift
   for file in *.test.mjs; do
-    [[ " ${long[*]} " == *" $file "* ]] || set -- "$@" "$file"
+    [[ " ${quick[*]} " == *" ${file%.test.mjs} "* ]] || set -- "$@" "$file"
   done
 fi
 exec npm test --silent -- "$@"
