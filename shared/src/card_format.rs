@@ -51,7 +51,7 @@ pub struct CardFormat {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reversed_bytes: Option<u32>,
     /// Cards with another facility code are refused. Empty: all are accepted. It is the first of several fields.
-    #[serde(default, skip_serializing_if = "Vec::is_empty", with = "crate::one_or_list")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", with = "crate::encoding::one_or_list")]
     pub facility: Vec<u32>,
 }
 

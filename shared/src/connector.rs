@@ -264,7 +264,7 @@ pub struct Operation {
     #[serde(default = "any_object")]
     pub with: Value,
     /// Requests before the actual one, e.g. for a token against forged requests. Their cookies are sent with the later requests.
-    #[serde(default, skip_serializing_if = "Vec::is_empty", with = "crate::one_or_list")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", with = "crate::encoding::one_or_list")]
     pub prepare: Vec<Preparation>,
     pub request: RequestTemplate,
     /// Required for POST and PATCH. The default for other methods is `safe`.

@@ -387,5 +387,4 @@ fn is_uri(text: &str) -> bool {
 }
 
 #[cfg(test)]
-#[path = "schema_tests.rs"]
 mod tests;

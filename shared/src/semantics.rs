@@ -8,7 +8,7 @@
 //! |---|---|
 //! | 1 | the baseline: every log starts with it |
 //! | 2 | the function `visit.update`, which records visits; roll calls; exports in the audit trail; [`EMERGENCIES`] outrank a lockdown; revoked signing keys; policies, and certificates of people; logins of machines without a browser, and with an identity provider; passkeys; connectors, connections and feeds; floor plans, and cameras of doors; skipped log entries; limits of deduplication keys for each kind; deletion of all kinds of resources; the permission `passes`; meshes with more than 64 gateways |
-//! | 3 | settings of flows, `$settings` and `$site`; [`JOURNEYS`] and the watch list; the organisation, addresses of sites, and encrypted secrets; removed flows of the library are remembered longest; [`DEVICE_SELECTION`]; [`STAGED_DEPLOYS`]; [`STORED_FILES`] |
+//! | 3 | settings of flows, `$settings` and `$site`; [`JOURNEYS`] and the watch list; the organisation, addresses of sites, and encrypted secrets; removed flows of the library are remembered longest; flows select devices by what they can do; a `listen` with `foreach` keeps only the events that it needs; a deployed flow keeps its YAML; [`STAGED_DEPLOYS`]; [`STORED_FILES`] |
 //! | 4 | [`PLANS`]; [`TIME_OF_DAY`]; [`PASSAGES`]; [`FIELDS`]; [`BUTTONS`]; [`BUILDING_WORK`]; [`REGISTERS`]; the key `spalla/effects` of flows; a recovery skips the item numbers of all sites; stubs of ended visits; the identity of names; the cases of an erasure |
 //!
 //! Version 1 is that of the last build without policies, `tests/baseline/1/COMMIT`. Version 2 is that of release 0.1.0,
@@ -61,16 +61,10 @@ pub const SKIPPED_ENTRIES: u32 = 2;
 pub const JOURNEYS: u32 = 3;
 /// Settings of flows, and the building of an instance.
 pub const SETTINGS: u32 = 3;
-/// Flows select devices by what they can do: `targets` of `device.command`, and `kinds` in the events of lost connections.
-pub const DEVICE_SELECTION: u32 = 3;
 /// The group of a building decides about its doors: door modes, badges, access rules and blocks.
 pub const DOORS: u32 = 3;
 /// Whoever is not active holds nothing; approvals belong to a question; four-eyes control asks about the effect; exact erasure; reach of flows.
 pub const GOVERNANCE: u32 = 3;
-/// A `listen` with `foreach` keeps only the events that it still needs.
-pub const ENDLESS_LISTENS: u32 = 3;
-/// A deployed flow keeps its YAML.
-pub const FLOW_SOURCES: u32 = 3;
 /// The command `Secret`.
 pub const MESH_SECRETS: u32 = 3;
 /// The command `Staged`, and deploys of more than 1,000 resources.

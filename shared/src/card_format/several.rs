@@ -7,7 +7,7 @@ pub const FORMATS_MAX: usize = 8;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct CardFormats(#[serde(with = "crate::one_or_list")] pub Vec<CardFormat>);
+pub struct CardFormats(#[serde(with = "crate::encoding::one_or_list")] pub Vec<CardFormat>);
 
 impl From<CardFormat> for CardFormats {
     fn from(format: CardFormat) -> Self {

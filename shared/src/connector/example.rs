@@ -36,7 +36,7 @@ pub struct Example {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub explanation: Option<Arc<str>>,
     /// The responses to `prepare`. `output`: what is kept after each.
-    #[serde(default, skip_serializing_if = "Vec::is_empty", with = "crate::one_or_list")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", with = "crate::encoding::one_or_list")]
     pub prepare: Vec<RecordedResponse>,
     /// The response to the lookup after a lost response. `output`: the result that the flow receives; null if the request is sent again.
     #[serde(default, skip_serializing_if = "Option::is_none")]

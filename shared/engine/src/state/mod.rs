@@ -2,86 +2,48 @@
 //! equally.
 //!
 //! Plans (compiled flows) and indexes are not stored: `State::rebuild_plans` builds them after a snapshot was read.
+//!
+//! Its files are in folders by subject. The folders are no part of a path: `doors/block.rs` is `state::block`.
 
-pub mod access_rules;
-pub mod access_snapshot;
-pub mod admission;
-pub mod approval;
-pub mod attachments;
 pub mod audit;
-pub mod badge;
-pub mod block;
-mod building;
-pub mod calls;
-pub mod changed_people;
 pub mod changes;
 pub mod civil_clock;
-pub mod connection_alarm;
 mod counters;
-pub mod credential;
-pub mod declared_people;
-mod device;
-pub mod device_command;
-pub mod door_control;
-pub mod door_mode;
+mod declare;
+mod devices;
+mod doors;
 pub mod effect;
-pub mod emergency;
-pub mod ended_visits;
-pub mod ending;
-mod event_memory;
-pub mod feed;
-mod flow;
-pub mod gain;
-pub mod identity;
-pub mod incarnation;
+mod emergencies;
+mod flows;
 pub(crate) mod index;
-pub mod instance;
-pub mod interests;
-pub mod interlock;
-pub mod journey;
-pub mod ledger;
-pub mod lineage;
-mod listener_index;
-mod mesh_mirror;
-pub mod monitor;
-pub mod muster;
-mod node;
-mod organisation;
-pub mod outbox;
-pub mod pending_change;
-pub mod person_change;
-mod person_field;
-pub mod person_names;
-pub mod pool;
-pub mod precedence;
-pub mod presence;
-pub mod provenance;
-pub mod reach;
-pub mod record_keys;
-pub mod register;
-pub mod relay;
-pub mod retention;
-pub mod roster;
-pub mod secret;
-mod settings;
+mod mesh;
+mod people;
 pub mod shared_map;
-pub mod staged_deploy;
 pub mod suspect;
+mod systems;
 mod timer;
-pub mod visit;
-mod visit_index;
-pub mod visit_map;
-pub mod watch_list;
-pub mod watched_reading;
-pub mod work_item;
+mod visits;
+mod work;
 
 pub use counters::Counters;
-pub use device::{Attachment, DeviceState, Outage};
-pub use event_memory::{DedupeEntry, EarlyEvent, PartialMatch};
-pub use flow::{Flow, RemovedFlow};
-pub use mesh_mirror::MeshMirror;
-pub use node::Node;
+pub use declare::{gain, pending_change, secret, staged_deploy};
+pub use devices::device::{Attachment, DeviceState, Outage};
+pub use devices::{device_command, monitor, precedence, watched_reading};
+pub use doors::{access_rules, access_snapshot, admission, block, door_control, interlock, presence};
+pub use emergencies::{door_mode, emergency, muster};
+pub use flows::event_memory::{DedupeEntry, EarlyEvent, PartialMatch};
+pub use flows::flow::{Flow, RemovedFlow};
+pub use flows::{instance, interests, lineage, pool};
+pub use mesh::mesh_mirror::MeshMirror;
+pub use mesh::node::Node;
+pub use mesh::{incarnation, outbox, relay, roster};
+pub use people::{
+    badge, changed_people, credential, declared_people, ending, identity, person_change, person_names, provenance, reach, retention,
+};
+pub use systems::{calls, connection_alarm, feed, ledger, record_keys};
 pub use timer::{Timer, TimerKind};
+pub use visits::{ended_visits, journey, visit, visit_map, watch_list};
+pub use work::{approval, attachments, register, work_item};
 
 use crate::legacy::Rules;
 use access_rules::AccessRules;

@@ -1,0 +1,6 @@
+//! What gateways, the control plane and their clients exchange.
+
+pub mod cloud_messages;
+pub mod error_code;
+pub mod freshness;
+pub mod health;
