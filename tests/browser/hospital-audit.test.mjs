@@ -97,7 +97,7 @@ test("the auditor sees who entered, who could have, and who changed that, also a
   await company.command("person", "deactivate", "agnes@hospital.example");
   await openHistory(PHARMACY);
   await aldo.save("history");
-  assert.match(await aldo.innerText("#known-since"), /on record since \d{4}-.* is not known/);
+  assert.match(await aldo.innerText("#known-since"), /on record since \d+ \w+ \d{4}.* is not known/);
   assert.match((await rows("entered")).join("\n"), /Admitted: Agnes Agency/);
   const [agnes, nora, ...others] = await rows("could-enter");
   assert.match(agnes, /^Agnes Agency deactivated since .*Rule “Drugs”/);

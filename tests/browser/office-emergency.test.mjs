@@ -75,7 +75,7 @@ test("a lockdown refuses a valid pass, opens one door for responders, and is ext
   assert.deepEqual(office.openings, { ...openings, "soho/front": openings["soho/front"] + 1 });
 
   // An end after midnight has its date in front.
-  const end = async () => (await gwen.innerText("#situation")).match(/until (?:[\d-]+ )?(\d\d:\d\d)/)[1];
+  const end = async () => (await gwen.innerText("#situation")).match(/until (?:\w+ \d+ \w+(?: \d{4})?, )?(\d\d:\d\d)/)[1];
   await gwen.open("/");
   const first = await end();
   await decide(gwen, "soho", "Extend by an hour", "The police are still here");

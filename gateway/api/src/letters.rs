@@ -68,6 +68,18 @@ pub struct Draft<'a> {
     pub question: Option<&'a str>,
     /// For `pass`: those that have a picture.
     pub system_codes: &'a [SystemCode],
+    pub brand: &'a MailBrand,
+}
+
+/// The look of the organisation in a message to a visitor.
+#[derive(Default)]
+pub struct MailBrand {
+    /// `#rrggbb`
+    pub colour: Option<String>,
+    /// The name of the enclosed logo.
+    pub logo: Option<String>,
+    /// The name of the enclosed picture.
+    pub picture: Option<String>,
 }
 
 pub struct Mail {

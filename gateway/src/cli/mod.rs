@@ -260,7 +260,7 @@ fn run(cli: Cli) -> Result<ExitCode> {
         Command::Run(confirmed) => spalla_node::run::run(
             &connection.config_file(),
             confirmed,
-            WebInterface { pages: spalla_ui::router, letters: spalla_ui::LETTERS },
+            WebInterface { pages: spalla_ui::router, letters: spalla_ui::LETTERS, add_languages: spalla_ui::add_languages },
         ),
         Command::Init(args) => gateways::init::run(args, json),
         #[cfg(feature = "demo")]

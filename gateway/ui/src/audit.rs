@@ -138,12 +138,13 @@ async fn values(client: &Client, search: &Search, mut found: Found, proof: Optio
         names.extend(site.title.filter(|title| !title.is_empty()).map(|title| (site.name.to_string(), title)));
     }
     let zone = client.zone(search.building()).await?;
+    let calendar = times::Calendar::new(&client.locale(), &zone);
     let count = found.rows.len();
     if !search.case.is_empty() {
         found.rows.reverse();
     }
     Ok(json!({
-        "sections": audit_rows::sections(found.rows, &zone, search.all.is_empty()), "count": count, "next": found.next, "names": names,
+        "sections": audit_rows::sections(found.rows, &calendar, search.all.is_empty()), "count": count, "next": found.next, "names": names,
         "filter": search, "proof": proof, "verify": search.verify, "chosen": search.site, "missing": found.missing, "zone": zone,
     }))
 }

@@ -1,6 +1,6 @@
 //! Arranges records for reading: each once, and those of one visit, alarm or run of a flow together.
 
-use super::times;
+use super::times::Calendar;
 use serde::Serialize;
 use serde_json::json;
 use spalla_api::records::audit::{AuditCase, AuditRecord};
@@ -95,11 +95,13 @@ pub fn remove_copies_from_page(rows: &mut Vec<Row>, mut older: Vec<Row>) {
 }
 
 /// With `by_case`, a case stands where its first row is.
-pub fn sections(rows: Vec<Row>, zone: &str, by_case: bool) -> Vec<Section> {
+pub fn sections(rows: Vec<Row>, calendar: &Calendar, by_case: bool) -> Vec<Section> {
     let mut sections: Vec<Section> = Vec::new();
     for row in rows {
         let case = row.record.context.as_ref().and_then(|context| context.case.clone()).filter(|_| by_case);
-        let [day, time] = ["%Y-%m-%d", "%H:%M:%S"].map(|format| times::format(&row.record.at.millis().into(), zone, format));
+        let at = minijinja::Value::from(row.record.at.millis());
+        let day = calendar.date(&at);
+        let time = calendar.exact_time(&at);
         let line = Line { fields: row.record.fields().as_object().cloned().unwrap_or_default(), row, day, time };
         let known = match &case {
             Some(case) => sections.iter_mut().find(|section| section.case.as_ref().is_some_and(|known| known.id == case.id)),
@@ -158,7 +160,7 @@ mod tests {
             }
             remove_copies(&mut rows);
             let numbers = |section: &Section| section.lines.iter().map(|line| line.row.record.seq).collect::<Vec<_>>();
-            assert_eq!(sections(rows, "UTC", true).iter().map(numbers).collect::<Vec<_>>(), [[5, 1], [3, 2]]);
+            assert_eq!(sections(rows, &Calendar::new("en", "UTC"), true).iter().map(numbers).collect::<Vec<_>>(), [[5, 1], [3, 2]]);
         }
     }
 }

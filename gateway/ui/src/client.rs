@@ -3,7 +3,7 @@
 
 use super::error::{ApiRefusal, PageError};
 use super::form_responses::FormPage;
-use super::{emergency_list, templates, translations};
+use super::{emergency_list, templates, translations, visitor_languages};
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, header};
@@ -35,6 +35,8 @@ pub struct Client {
     host: Option<HeaderValue>,
     me: OnceLock<Value>,
     pub language: String,
+    /// The header `Accept-Language`.
+    accepted: String,
     /// Path and query of the page, or of the page that has sent the form, to return to it after the login.
     pub address: String,
     /// For pages about buildings in several time zones. `None`: not known yet.
@@ -171,6 +173,14 @@ impl Client {
         ApiRefusal { status: error.status.as_u16(), code: error.code, message, details: error.details }
     }
 
+    /// The language with the reader's region, if the browser names one: `en-US`. It decides about dates and hours.
+    pub fn locale(&self) -> String {
+        match translations::region(&self.accepted, &self.language) {
+            Some(region) => format!("{}-{region}", self.language),
+            None => self.language.clone(),
+        }
+    }
+
     /// Scheme, host and port, as the browser has them.
     pub fn origin(&self) -> Option<String> {
         Some(format!("{}://{}", if self.is_secure { "https" } else { "http" }, self.host.as_ref()?.to_str().ok()?))
@@ -187,7 +197,7 @@ impl Client {
     }
 
     /// Renders a page for this person. `values` are the variables of the template; all pages also have `me` (see `/api/v1/whoami`)
-    /// and `brand` (`{title, logo}`).
+    /// and `brand` (`{title, logo, colour, picture}`).
     pub async fn page(&self, template: &str, values: Value) -> Result<Response, PageError> {
         self.render(template, self.whoami().await?, values)
     }
@@ -204,11 +214,13 @@ impl Client {
     /// Renders a page with another `me` than that of the API.
     pub fn render(&self, template: &str, me: &Value, mut values: Value) -> Result<Response, PageError> {
         let path = self.address.split('?').next().unwrap_or_default();
-        // Pages that a control plane shows cannot load the logo from the gateway.
-        let brand = json!({ "title": me["brand"]["title"], "logo": me["control_plane"].is_null().then_some(&me["brand"]["logo"]) });
+        // Pages that a control plane shows cannot load pictures from the gateway.
+        let own = &me["brand"];
+        let [logo, picture] = ["logo", "picture"].map(|name| me["control_plane"].is_null().then_some(&own[name]));
+        let brand = json!({ "title": own["title"], "colour": own["colour"], "logo": logo, "picture": picture });
         let defaults = json!({
-            "brand": brand,
-            "me": me, "language": self.language, "languages": translations::LANGUAGES, "path": path, "address": self.address,
+            "brand": brand, "locale": self.locale(),
+            "me": me, "language": self.language, "languages": visitor_languages::offered_at(path), "path": path, "address": self.address,
             "zone": zone_of(me, values["site"].as_str()), "notice": self.notice(), "problem": null,
             "unstarted_flows": self.unstarted_flows(),
             "refusal": self.refusal.as_ref().map(ApiRefusal::problem),
@@ -259,8 +271,8 @@ impl FromRequestParts<super::Ui> for Client {
 
     async fn from_request_parts(parts: &mut Parts, ui: &super::Ui) -> Result<Self, Infallible> {
         let text = |name: header::HeaderName| parts.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
-        let chosen =
-            cookie(&parts.headers, LANGUAGE_COOKIE).filter(|chosen| translations::LANGUAGES.iter().any(|(code, _)| code == chosen));
+        let offered = visitor_languages::offered_at(parts.uri.path());
+        let chosen = cookie(&parts.headers, LANGUAGE_COOKIE).filter(|chosen| offered.iter().any(|(code, _)| code == chosen));
         // A form has an address of its own, which often cannot be opened.
         let form_page = if parts.method.is_safe() { None } else { FormPage::of(&parts.headers) };
         let address = form_page.map(|page| page.address()).or_else(|| parts.uri.path_and_query().map(ToString::to_string));
@@ -271,7 +283,8 @@ impl FromRequestParts<super::Ui> for Client {
             api: api.with_token(cookie(&parts.headers, SESSION_COOKIE)),
             host,
             me: OnceLock::new(),
-            language: chosen.unwrap_or_else(|| translations::preferred(text(header::ACCEPT_LANGUAGE)).to_owned()),
+            language: chosen.unwrap_or_else(|| translations::preferred(text(header::ACCEPT_LANGUAGE), &offered).to_owned()),
+            accepted: text(header::ACCEPT_LANGUAGE).to_owned(),
             address: address.unwrap_or_else(|| "/".into()),
             browser_zone: cookie(&parts.headers, ZONE_COOKIE).filter(|zone| TimeZone::get(zone).is_ok()),
             refusal: parts.extensions.get().cloned(),

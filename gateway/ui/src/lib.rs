@@ -17,6 +17,7 @@ mod audit_proof;
 mod audit_rows;
 mod badges;
 mod blocks;
+mod brand;
 mod browser_security;
 mod buildings;
 mod change_over;
@@ -105,6 +106,7 @@ mod visit_group;
 mod visit_import;
 mod visit_journey;
 mod visit_mail;
+mod visitor_languages;
 mod visits;
 mod watch_list;
 mod work_item_sketch;
@@ -115,6 +117,7 @@ mod work_titles;
 
 pub use error::{ApiRefusal, PageError};
 pub use spalla_api::segment;
+pub use visitor_languages::add_languages;
 
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
@@ -210,6 +213,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(visit_form::routes())
         .merge(visit_group::routes())
         .merge(visit_import::routes())
+        .merge(visitor_languages::routes())
         .merge(visits::routes())
         .merge(blocks::routes())
         .merge(watch_list::routes())
@@ -222,6 +226,7 @@ pub fn frame(pages: Router<Ui>, api: Router, has_tls: bool) -> Router {
     let ui = Ui::new(api, has_tls);
     pages
         .merge(assets::routes())
+        .merge(brand::routes())
         .layer(middleware::from_fn_with_state(ui.clone(), access::confirmation::ask))
         .layer(middleware::from_fn_with_state(ui.clone(), error_page::show))
         .layer(middleware::from_fn_with_state(ui.clone(), form_responses::keep))

@@ -1,6 +1,7 @@
 //! The reports of finished roll calls, as a page and as a CSV file.
 
 use super::client::Client;
+use super::times::Calendar;
 use super::translations::text;
 use super::{PageError, Ui, csv_file, times};
 use axum::Router;
@@ -36,18 +37,19 @@ async fn read(client: &Client, site: &str, number: u64) -> Result<RollCallReport
 async fn show(client: Client, Path((site, number)): Path<(String, u64)>) -> Result<Response, PageError> {
     let report = read(&client, &site, number).await?;
     let minutes = report.summary.finished_at.0.since(report.summary.started_at.0).div_ceil(60_000);
-    let values =
-        json!({ "site": site, "minutes": minutes, "curve": safe_over_time(&report, &client.zone(Some(&site)).await?), "report": report });
+    let zone = client.zone(Some(&site)).await?;
+    let curve = safe_over_time(&report, &Calendar::new(&client.locale(), &zone));
+    let values = json!({ "site": site, "minutes": minutes, "curve": curve, "report": report });
     client.page("pages/muster_report.html", values).await
 }
 
 /// How many were safe, at evenly spaced times from the first mark to the last one.
-fn safe_over_time(report: &RollCallReport, zone: &str) -> Vec<serde_json::Value> {
+fn safe_over_time(report: &RollCallReport, calendar: &Calendar) -> Vec<serde_json::Value> {
     const STEPS: i64 = 20;
     let marks = report.people.iter().filter_map(|person| person.mark.as_ref()).filter(|mark| mark.state == "safe");
     let safe_at: Vec<i64> = marks.map(|mark| mark.at.0.millis()).collect();
     let (Some(first), Some(last)) = (safe_at.iter().min(), safe_at.iter().max()) else { return Vec::new() };
-    let point = |at: i64| json!({ "label": times::format(&at.into(), zone, "%H:%M:%S"), "value": safe_at.iter().filter(|own| **own <= at).count() });
+    let point = |at: i64| json!({ "label": calendar.exact_time(&at.into()), "value": safe_at.iter().filter(|own| **own <= at).count() });
     if first == last { Vec::new() } else { (0..=STEPS).map(|step| point(first + (last - first) * step / STEPS)).collect() }
 }
 
@@ -61,6 +63,6 @@ async fn download(client: Client, Path((site, number)): Path<(String, u64)>) -> 
         vec![if name.is_empty() { word("drill-unknown") } else { name }, company.unwrap_or_default(), state, at, by]
     };
     let kind = if report.summary.is_drill { "drill" } else { "roll-call" };
-    let name = format!("{kind}-{}", times::date(&report.summary.started_at.0.millis().into(), &zone));
+    let name = format!("{kind}-{}", times::format(&report.summary.started_at.0.millis().into(), &zone, "%Y-%m-%d"));
     Ok(csv_file::download(&name, std::iter::once(COLUMNS.map(word).to_vec()).chain(report.people.into_iter().map(row))))
 }

@@ -1,4 +1,4 @@
-//! The name and logo of the organisation, and how long visits and leavers are kept.
+//! The name and brand of the organisation, and how long visits and leavers are kept.
 
 use super::client::Client;
 use super::error::ApiRefusal;
@@ -11,7 +11,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use spalla_api::ErrorCode;
 use spalla_api::content::File;
-use spalla_api::resources::organisation::{ChangeOrganisation, OrganisationChange, RemoveLogo, SetLogo, ShowOrganisation};
+use spalla_api::resources::organisation::{
+    ChangeOrganisation, OrganisationChange, RemoveLogo, RemoveWelcomePicture, SetLogo, SetWelcomePicture, ShowOrganisation,
+};
 use spalla_shared::resource::LOGO_SIZE_MAX;
 
 pub fn routes() -> Router<Ui> {
@@ -19,6 +21,9 @@ pub fn routes() -> Router<Ui> {
         .route("/settings/organisation", get(show).post(save))
         .route("/settings/organisation/logo", post(upload_logo))
         .route("/settings/organisation/logo/remove", post(remove_logo))
+        .route("/settings/organisation/picture", post(upload_picture))
+        .route("/settings/organisation/picture/remove", post(remove_picture))
+        .route("/settings/organisation/colour", post(save_colour))
 }
 
 #[derive(Deserialize, Serialize)]
@@ -49,18 +54,44 @@ async fn save(client: Client, Form(form): Form<OrganisationForm>) -> Result<Resp
     }
 }
 
-async fn upload_logo(client: Client, mut form: Multipart) -> Result<Response, PageError> {
+async fn read_file(mut form: Multipart) -> Result<File, ApiRefusal> {
     let file = async { Ok(if let Some(field) = form.next_field().await? { field.bytes().await? } else { Default::default() }) }.await;
     let unreadable = |error: axum::extract::multipart::MultipartError| ApiRefusal {
         status: error.status().as_u16(),
         ..ApiRefusal::new(ErrorCode::Invalid, format!("cannot read the file: {}", error.body_text()))
     };
-    client.call(SetLogo { body: File(file.map_err(unreadable)?) }).await?;
+    Ok(File(file.map_err(unreadable)?))
+}
+
+async fn upload_logo(client: Client, form: Multipart) -> Result<Response, PageError> {
+    client.call(SetLogo { body: read_file(form).await? }).await?;
     Ok(saved())
 }
 
 async fn remove_logo(client: Client) -> Result<Response, PageError> {
     client.call(RemoveLogo {}).await?;
+    Ok(saved())
+}
+
+async fn upload_picture(client: Client, form: Multipart) -> Result<Response, PageError> {
+    client.call(SetWelcomePicture { body: read_file(form).await? }).await?;
+    Ok(saved())
+}
+
+async fn remove_picture(client: Client) -> Result<Response, PageError> {
+    client.call(RemoveWelcomePicture {}).await?;
+    Ok(saved())
+}
+
+#[derive(Deserialize)]
+struct ColourForm {
+    /// Empty: none.
+    colour: String,
+}
+
+async fn save_colour(client: Client, Form(form): Form<ColourForm>) -> Result<Response, PageError> {
+    let body = OrganisationChange { colour: Some(form.colour), ..OrganisationChange::default() };
+    client.call(ChangeOrganisation { body }).await?;
     Ok(saved())
 }
 

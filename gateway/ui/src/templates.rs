@@ -1,6 +1,7 @@
 //! Renders the templates in `gateway/ui/assets/pages` and `parts`. Values are escaped for HTML. An undefined variable is an error, so that a
 //! renamed field of the API fails a test and does not leave a gap on a page.
 
+use super::times::Calendar;
 use super::translations::Words;
 use super::{assets, right_to_left, times};
 use fluent_bundle::{FluentArgs, FluentValue};
@@ -52,9 +53,9 @@ fn load() -> Environment<'static> {
     let translated = words.clone();
     environment.add_function("t", move |state: &State, key: &str, values: Kwargs| translate(&translated, state, key, &values));
     environment.add_function("icon", icon);
-    environment.add_filter("time", |state: &State, at: Value| times::time(&at, &zone(state)));
-    environment.add_filter("date", |state: &State, at: Value| times::date(&at, &zone(state)));
-    environment.add_filter("day_time", |state: &State, at: Value| times::day_time(&at, &zone(state)));
+    environment.add_filter("time", |state: &State, at: Value| calendar(state).time(&at));
+    environment.add_filter("date", |state: &State, at: Value| calendar(state).date(&at));
+    environment.add_filter("day_time", |state: &State, at: Value| calendar(state).day_time(&at));
     environment.add_filter("time_at", time_at);
     environment.add_filter("form_time", |state: &State, at: Value| times::form_time(&at, &zone(state)));
     environment.add_filter("time_span", |state: &State, millis: Option<u64>| {
@@ -63,7 +64,7 @@ fn load() -> Environment<'static> {
     environment.add_filter("time_since", |state: &State, at: Value, end: Option<Value>| times::since(&language(state), &at, end.as_ref()));
     environment.add_filter("iso", |at: Value| times::iso(&at));
     environment.add_function("period", |state: &State, from: Value, until: Value, is_daily: Value| {
-        times::period(&language(state), from.as_str(), until.as_str(), is_daily.is_true(), &zone(state))
+        calendar(state).period(&from, &until, is_daily.is_true())
     });
     // The message for a code, if there is one; else the text as it is.
     let of_codes = words.clone();
@@ -95,7 +96,7 @@ fn load() -> Environment<'static> {
         of_names.name_in_record(&language(state), text, &names)
     });
     environment.add_filter("sentence", move |state: &State, record: Value, names: Value| words.sentence(&language(state), &record, &names));
-    environment.add_filter("detail", |state: &State, value: Value| detail(&value, &zone(state)));
+    environment.add_filter("detail", |state: &State, value: Value| detail(&value, &calendar(state)));
     environment.add_filter("work_text", |state: &State, title: &str| super::work_titles::translate(&language(state), title));
     environment.add_filter("problem_text", |state: &State, problem: Value| write_problem(state, &problem).map(|(text, _)| text));
     environment.add_filter("problem_step", |state: &State, problem: Value| write_problem(state, &problem).map(|(_, step)| step));
@@ -119,10 +120,10 @@ fn write_problem(state: &State, problem: &Value) -> Result<(String, String), Err
 }
 
 /// A value in the data of a record, as people read it: lists without brackets, and times as those of the building.
-fn detail(value: &Value, zone: &str) -> String {
+fn detail(value: &Value, calendar: &Calendar) -> String {
     match value.kind() {
-        ValueKind::Seq => value.try_iter().into_iter().flatten().map(|part| detail(&part, zone)).collect::<Vec<_>>().join(", "),
-        ValueKind::String if value.as_str().is_some_and(|text| text.parse::<jiff::Timestamp>().is_ok()) => times::day_time(value, zone),
+        ValueKind::Seq => value.try_iter().into_iter().flatten().map(|part| detail(&part, calendar)).collect::<Vec<_>>().join(", "),
+        ValueKind::String if value.as_str().is_some_and(|text| text.parse::<jiff::Timestamp>().is_ok()) => calendar.day_time(value),
         _ => value.to_string(),
     }
 }
@@ -175,12 +176,23 @@ fn zone(state: &State) -> String {
     state.lookup("zone").map(|zone| zone.to_string()).unwrap_or_default()
 }
 
+fn calendar(state: &State) -> Calendar {
+    calendar_in(state, &zone(state))
+}
+
+/// What a template shows with `is_lasting` is printed or saved.
+fn calendar_in(state: &State, zone: &str) -> Calendar {
+    let locale = state.lookup("locale").and_then(|locale| locale.as_str().map(str::to_owned));
+    let calendar = Calendar::new(&locale.unwrap_or_else(|| language(state)), zone);
+    if state.lookup("is_lasting").is_some_and(|is_lasting| is_lasting.is_true()) { calendar.lasting() } else { calendar }
+}
+
 /// A time in the zone of the building `site`, which need not be that of the page.
 fn time_at(state: &State, at: Value, site: Value) -> String {
     let sites = state.lookup("me").and_then(|me| me.get_attr("sites").ok()).unwrap_or_default();
     let known = sites.try_iter().into_iter().flatten().find(|known| known.get_attr("name").is_ok_and(|name| name == site));
     let (own, of_page) = (known.and_then(|known| known.get_attr("time_zone").ok()).unwrap_or_default(), zone(state));
-    times::day_time_elsewhere(&at, own.as_str().unwrap_or(&of_page), &of_page)
+    calendar_in(state, own.as_str().unwrap_or(&of_page)).day_time_beside(&at, &of_page)
 }
 
 /// The name of a building for people. `sites`: as in the answer of `/api/v1/whoami`.
@@ -275,9 +287,9 @@ mod tests {
 
     #[test]
     fn values_of_records_are_shown_without_brackets_and_in_the_time_of_the_building() {
-        let shown = |value: Value| detail(&value, "Europe/Berlin");
+        let shown = |value: Value| detail(&value, &Calendar::new("en", "Europe/Berlin").lasting());
         assert_eq!(shown(Value::from(vec!["hq/door-1", "hq/door-2"])), "hq/door-1, hq/door-2");
-        assert_eq!(shown(Value::from("2026-07-01T22:30:00Z")), "2026-07-02 00:30");
+        assert_eq!(shown(Value::from("2026-07-01T22:30:00Z")), "Thu 2 Jul 2026, 00:30");
         assert_eq!((shown(Value::from("10:30")), shown(Value::from(3))), ("10:30".into(), "3".into()));
     }
 }

@@ -1,6 +1,6 @@
 //! The texts of the web interface, as Fluent catalogues in `gateway/ui/assets/words`: a folder for each language, with a file for each subject.
 
-use super::assets;
+use super::{assets, visitor_languages};
 use fluent_bundle::concurrent::FluentBundle;
 use fluent_bundle::{FluentArgs, FluentResource};
 use spalla_api::ApiError;
@@ -8,8 +8,7 @@ use spalla_api::ErrorCode;
 use std::collections::BTreeMap;
 use std::sync::{LazyLock, OnceLock};
 
-/// Languages with a catalogue, best known first. English is complete; the others fall back to it.
-pub const LANGUAGES: [(&str, &str); 2] = [("en", "English"), ("de", "Deutsch")];
+pub use super::visitor_languages::LANGUAGES;
 
 /// How details of steps begin (see `diagram::describe`), and the name of their message. The first match counts.
 const LINES: [(&str, &str); 25] = [
@@ -79,6 +78,9 @@ impl Words {
 
     /// The message `key`, or the key itself if no catalogue has it.
     pub fn get(&self, language: &str, key: &str, arguments: &FluentArgs) -> String {
+        if let Some(text) = visitor_languages::message(language, key, arguments) {
+            return text;
+        }
         let known = [language, "en"].into_iter().filter_map(|code| Some(self.bundles.get(code)?.get_or_init(|| self.read_bundle(code))));
         let mut texts = known.filter_map(|bundle| {
             let pattern = bundle.get_message(key)?.value()?;
@@ -213,11 +215,18 @@ pub fn login_letter(language: &str, organisation: &str, person: &str, days: u64)
     LANGUAGES.iter().any(|(code, _)| *code == language).then(|| (text("login-mail-subject"), text("login-mail-text")))
 }
 
-/// The language of the first supported entry of `Accept-Language`.
-pub fn preferred(accepted: &str) -> &'static str {
+/// The language of the first entry of `Accept-Language` that is `offered`.
+pub fn preferred(accepted: &str, offered: &[(&'static str, &'static str)]) -> &'static str {
     let wanted = accepted.split(',').filter_map(|entry| entry.split([';', '-']).next()).map(str::trim);
-    let mut supported = wanted.filter_map(|wanted| LANGUAGES.iter().find(|(code, _)| code.eq_ignore_ascii_case(wanted)));
+    let mut supported = wanted.filter_map(|wanted| offered.iter().find(|(code, _)| code.eq_ignore_ascii_case(wanted)));
     supported.next().map_or("en", |(code, _)| code)
+}
+
+/// The first region that `Accept-Language` names for `language`, such as `US`.
+pub fn region(accepted: &str, language: &str) -> Option<String> {
+    let tags = accepted.split(',').filter_map(|entry| entry.split(';').next()?.trim().split_once('-'));
+    let mut regions = tags.filter(|(own, _)| own.eq_ignore_ascii_case(language)).map(|(_, region)| region);
+    regions.find(|region| region.len() == 2 && region.bytes().all(|letter| letter.is_ascii_alphabetic())).map(str::to_ascii_uppercase)
 }
 
 #[cfg(test)]
@@ -321,9 +330,11 @@ mod tests {
 
     #[test]
     fn the_language_follows_the_browser() {
-        assert_eq!(preferred("de-CH,de;q=0.9,en;q=0.8"), "de");
-        assert_eq!(preferred("fr, en;q=0.5"), "en");
-        assert_eq!(preferred(""), "en");
+        assert_eq!(preferred("de-CH,de;q=0.9,en;q=0.8", &LANGUAGES), "de");
+        assert_eq!(preferred("fr, en;q=0.5", &LANGUAGES), "en");
+        assert_eq!(preferred("", &LANGUAGES), "en");
+        assert_eq!(region("de-CH, en, en-us;q=0.8, en-GB;q=0.5", "en").as_deref(), Some("US"));
+        assert_eq!(region("de-CH, en;q=0.5, en-001", "en"), None);
         let words = Words::load();
         assert_ne!(words.get("de", "login-title", &FluentArgs::new()), words.get("en", "login-title", &FluentArgs::new()));
     }

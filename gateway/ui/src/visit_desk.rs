@@ -6,7 +6,7 @@ use super::error::ApiRefusal;
 use super::forms::given;
 use axum::response::Response;
 use serde_json::{Value, json};
-use spalla_api::access::visits::list::{ListVisits, VisitQuery};
+use spalla_api::access::visits::list::{ListVisits, ShowVisit, VisitQuery};
 use spalla_api::access::visits::rows::VisitRow;
 use spalla_api::flows::work_items::{ListWorkItems, WorkItemQuery};
 use spalla_api::{ErrorCode, Page};
@@ -19,7 +19,8 @@ const REFUSAL_SHOWN_MS: i64 = 15 * 60 * 1000;
 const COLUMNS: [(&str, &str); 3] = [("waiting", "waiting"), ("expected", "expected,away"), ("inside", "inside")];
 
 /// `is_mine`: the visitors of the person on any day, instead of all of today. `None`: an older gateway cannot select these.
-pub(super) async fn page(client: &Client, site: &str, is_mine: bool) -> Result<Option<Response>, PageError> {
+/// `left`: the id of the visit that has just been checked out, or empty.
+pub(super) async fn page(client: &Client, site: &str, is_mine: bool, left: &str) -> Result<Option<Response>, PageError> {
     let read = |states: &str| {
         let (site, state, day) = (given(site), given(states), (!is_mine).then(|| "today".into()));
         client.call(ListVisits { query: VisitQuery { site, state, day, mine: is_mine, limit: Some(COLUMN_LEN), ..VisitQuery::default() } })
@@ -54,6 +55,9 @@ pub(super) async fn page(client: &Client, site: &str, is_mine: bool) -> Result<O
     }
     if is_mine && has(&open, "waiting") {
         values["questions"] = own_questions(client).await?;
+    }
+    if let Some(id) = given(left) {
+        values["left"] = json!(client.call_optional(ShowVisit { id }).await.ok());
     }
     client.page("pages/visit_desk.html", values).await.map(Some)
 }

@@ -1,7 +1,9 @@
 //! The words of the messages about a visit, as plain text, as HTML and as a text message; and those of its badge.
 
+use super::brand::Colour;
+use super::times::Calendar;
 use super::translations::{WORDS, text as words};
-use super::{qr, templates, times, work_titles};
+use super::{qr, templates, work_titles};
 use minijinja::value::Serde;
 use serde_json::json;
 use spalla_api::access::visits::guests::GuestView;
@@ -51,7 +53,10 @@ pub fn write(draft: &Draft) -> Mail {
     let is_waiting = about == "question" && visit.state == "waiting" && visit.kind != "delivery";
     let subject = say(&format!("mail-{}-subject", if is_waiting { "waiting" } else { kind }));
     let question = is_waiting.then(|| say("mail-question-subject"));
+    let colour = draft.brand.colour.as_deref().and_then(Colour::parse);
+    let colours = colour.map(|colour| json!({ "ground": colour.to_string(), "ink": colour.ink().to_string() }));
     let values = json!({
+        "colours": colours, "logo": draft.brand.logo, "welcome": draft.brand.picture,
         "language": language, "subject": subject, "organisation": building.organisation, "paragraphs": paragraphs, "facts": facts, "hints": hints,
         "others": other_codes(draft), "link": link, "picture": picture.as_ref().map(|_| PICTURE),
     });
@@ -114,8 +119,8 @@ pub fn badge(language: &str, visit: &GuestView) -> BadgeWords {
 }
 
 fn period(language: &str, visit: &GuestView) -> String {
-    let [from, until] = [visit.from, visit.until].map(|at| at.map(|at| at.to_string()));
-    times::period(language, from.as_deref(), until.as_deref(), visit.daily, &visit.building.time_zone)
+    let [from, until] = [visit.from, visit.until].map(|at| minijinja::Value::from(at.map(|at| at.to_string())));
+    Calendar::of_building(language, &visit.building.time_zone).period(&from, &until, visit.daily)
 }
 
 /// Labels and values.
@@ -123,7 +128,8 @@ fn facts(Draft { language, about, visit, dates, .. }: &Draft) -> Vec<(String, St
     let (building, zone) = (&visit.building, &visit.building.time_zone);
     let (is_for_staff, has_details) = (matches!(*about, "question" | "arrival"), *about != "cancellation");
     let period = period(language, visit);
-    let days = dates.iter().map(|date| times::date(&date.as_str().into(), zone)).collect::<Vec<_>>().join(", ");
+    let calendar = Calendar::of_building(language, zone);
+    let days = dates.iter().map(|date| calendar.date(&date.as_str().into())).collect::<Vec<_>>().join("; ");
     let place = match building.address.as_ref().filter(|_| !is_for_staff) {
         Some(address) => format!("{}\n{address}", building.title),
         None => building.title.clone(),

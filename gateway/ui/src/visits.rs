@@ -53,6 +53,8 @@ struct ListQuery {
     /// Not empty: only those of which the person is the host.
     mine: String,
     after: String,
+    /// The visit that has just been checked out.
+    left: String,
 }
 
 /// Without a choice, reception sees today at its building, and a host all of their visits that are not over.
@@ -60,7 +62,7 @@ async fn list(client: Client, Query(query): Query<ListQuery>) -> Result<Response
     let permissions = client.me().await?.permissions;
     let is_staff = permissions.contains(&Verb::View);
     let is_plain = [&query.state, &query.search, &query.day, &query.visitor].iter().all(|text| text.trim().is_empty());
-    if is_plain && let Some(desk) = visit_desk::page(&client, &query.site, !is_staff || !query.mine.is_empty()).await? {
+    if is_plain && let Some(desk) = visit_desk::page(&client, &query.site, !is_staff || !query.mine.is_empty(), &query.left).await? {
         return Ok(desk);
     }
     let day = if is_plain && is_staff { "today" } else { &query.day };
@@ -178,6 +180,8 @@ struct ActionForm {
 async fn act(client: Client, Path((id, action)): Path<(String, String)>, Form(form): Form<ActionForm>) -> Result<Response, PageError> {
     let visit = format!("/visits/{}", segment(&id));
     let is_set = |text: &String| !text.is_empty();
+    // The desk offers the way back.
+    let left = if action == "check-out" && is_set(&form.list) { format!("left={}&", segment(&id)) } else { String::new() };
     let changed = match &*action {
         "cancel" => {
             let body = VisitCancellation { reason: Some(form.reason), series: is_set(&form.series) };
@@ -217,15 +221,15 @@ async fn act(client: Client, Path((id, action)): Path<(String, String)>, Form(fo
         _ => &action,
     };
     let page = if is_set(&form.list) { client.address.clone() } else { visit };
-    Ok(Redirect::to(&with_notice(super::session::local_path(&page), done)).into_response())
+    Ok(Redirect::to(&with_notice(super::session::local_path(&page), &left, done)).into_response())
 }
 
-/// The desk stays open all day, so its address can have the notice of an earlier action.
-fn with_notice(page: &str, done: &str) -> String {
+/// The desk stays open all day, so its address can have the notice of an earlier action. `added`: parameters, each with a `&` after it.
+fn with_notice(page: &str, added: &str, done: &str) -> String {
     let (path, query) = page.split_once('?').unwrap_or((page, ""));
-    let is_kept = |part: &&str| !part.is_empty() && !part.starts_with("done=") && !part.starts_with("shown=");
+    let is_kept = |part: &&str| !part.is_empty() && !["done=", "shown=", "left="].into_iter().any(|name| part.starts_with(name));
     let kept: String = query.split('&').filter(is_kept).flat_map(|part| [part, "&"]).collect();
-    format!("{path}?{kept}done=visit-{done}")
+    format!("{path}?{kept}{added}done=visit-{done}")
 }
 
 /// By an hour; from now on if the booked time is over.
@@ -246,6 +250,7 @@ async fn pass(client: Client, Path(id): Path<String>) -> Result<Response, PageEr
     let has_photo = client.call_optional(ShowVisit { id: id.clone() }).await.is_ok_and(|found| found.data.has_photo);
     let mut values =
         json!({ "id": id, "zone": guest.building.time_zone, "guest": guest, "code": code, "live_source": source, "has_photo": has_photo });
+    values["is_lasting"] = json!(true);
     values["system_codes"] = json!(response.system_codes);
     client.page("pages/pass.html", values).await
 }

@@ -1,7 +1,8 @@
 //! The words of the mail about a work item.
 
+use super::times::Calendar;
 use super::translations::{WORDS, text as words};
-use super::{problems, templates, times, work_titles};
+use super::{problems, templates, work_titles};
 use minijinja::value::Serde;
 use serde_json::json;
 use spalla_api::letters::WorkDraft;
@@ -31,7 +32,7 @@ pub fn write(draft: &WorkDraft) -> (String, String, String) {
         Some(at) => {
             let title = [shortened(&title)].into_iter().chain(building.map(str::to_owned)).collect::<Vec<_>>().join(", ");
             let key = if draft.is_overdue { "message-alarm-overdue" } else { "message-alarm" };
-            words(language, key, &[("time", times::time(&at.into(), draft.time_zone)), ("title", title)])
+            words(language, key, &[("time", Calendar::of_building(language, draft.time_zone).time(&at.into())), ("title", title)])
         }
         None => words(language, subject, &[("title", shortened(&title))]),
     };

@@ -178,6 +178,7 @@ pub const DECLARED: &str = "
     PreviewErasure ShowPersonSources ChangePerson ShowSetup ShowChangeOver DeclineChangeOver ReadPeopleSheet ReadHolidayList ReadDoorSheet
     SavePeopleList ListAttributes ShowPersonPhoto SetPersonPhoto RemovePersonPhoto
     ShowHistory PruneHistory ConfirmArchive ChangeOrganisation SetLogo RemoveLogo TestPolicies
+    SetWelcomePicture RemoveWelcomePicture
     FindLogin ListOperations PreviewGroupMembers ShowDoorHistory ExportDoorHistory MakeRecording
     ListConnections ShowConnection CheckConnection RunFeed ConfirmFeedDeletions ShowMail SetMailServer RemoveMailServer SendTestMail
     ListDocuments ShowSecret SetSecret ListBackups ShowSignOnClient
@@ -191,7 +192,7 @@ pub const SHARED: &str = "
     ListRollCalls CheckFlow ListLibrary ShowLibraryItem ListPolicies ShowPolicy ListConnectors
     ListDeviceTypes ShowDeviceAuthority ShowOverview ListProblems
     ShowOrganisation ShowBrand ShowLogo ListCertificates ShowMesh ShowStateDigest ShowGatewayStatus CheckHealth CheckReadiness ShowMetrics
-    CheckDoorReadiness UploadAttachment ShowAttachment UploadLinkAttachment ShowLinkAttachment
+    ShowWelcomePicture CheckDoorReadiness UploadAttachment ShowAttachment UploadLinkAttachment ShowLinkAttachment
     ShowOwnPin ChooseOwnPin ListSpareCards LendSpareCard TakeBackSpareCard
     ListRequestForms ListRequests SuggestKioskHosts AddVisitorPhoto ShowVisitorPhoto ReadIdDocument
     CheckInAtKiosk RegisterAtKiosk CheckOutAtKiosk ShowPass ShowGuestVisit SignAsGuest ShowWorkItemLink AnswerWorkItemLink ShowSafeLink AnswerSafeLink CallWebhook CheckWebhookAddress JoinMesh

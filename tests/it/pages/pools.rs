@@ -54,7 +54,7 @@ async fn a_building_that_is_cut_off_shows_its_bookings_its_queue_and_the_next_fr
         assert!(calendar.contains(expected), "{expected}: {calendar}");
     }
     assert!(between(&page, "id=\"queue\"", "</section>").contains("HH-W 7"));
-    assert!(between(&page, "id=\"answer\"", "</div>").contains("2099-01-05, 10:30 – 11:30"), "{page}");
+    assert!(between(&page, "id=\"answer\"", "</div>").contains("Mon 5 Jan 2099, 10:30 – 11:30"), "{page}");
     let sunday = gus.page("/pools/docks?day=2099-01-04&from=2099-01-05T10:00&until=2099-01-05T09:00").await;
     assert!(sunday.contains("Closed on this day") && sunday.contains("a later end") && !sunday.contains("MU-L 305"), "{sunday}");
     assert!(gus.page("/pools").await.contains("2 booked for later"));

@@ -15,7 +15,7 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use futures::StreamExt;
 use serde_json::json;
 use spalla_api::access::visits::guests::{GuestView, SystemCode};
-use spalla_api::letters::{Draft, Mail, PICTURE, system_picture};
+use spalla_api::letters::{Draft, Mail, MailBrand, PICTURE, system_picture};
 use spalla_consensus::GroupRef;
 use spalla_engine::core::duty;
 use spalla_engine::state::journey::StepKind;
@@ -25,6 +25,7 @@ use spalla_engine::{Effect, Outcome};
 use spalla_shared::id::{DeviceId, InstanceId};
 use spalla_shared::outside_text::{Texts, unmark};
 use spalla_shared::problem::Problem;
+use spalla_shared::resource::{Organisation, Picture};
 use spalla_shared::value::Value;
 use spalla_systems::mail::{Attachment, Letter, Mailer, NotSent, Occasion};
 use spalla_systems::outcome::{done, failed};
@@ -190,6 +191,8 @@ struct Message<'a> {
     view: GuestView,
     system_codes: Vec<SystemCode>,
     language: String,
+    /// For its brand. `None` in a message to the staff.
+    organisation: Option<Arc<Organisation>>,
     /// Of the pages: those of the building, which work while it is cut off, if this gateway knows them.
     base_url: String,
     /// The visits of the series that this message is about; else only this one.
@@ -249,6 +252,17 @@ impl messenger::Content for Addressed<'_> {
     }
 }
 
+/// `None` for the formats that many mail programs do not show.
+fn enclose(name: &str, picture: Option<Picture>) -> Option<Attachment> {
+    let Picture { media_type, bytes } = picture?;
+    let ending = match media_type.as_str() {
+        "image/png" => "png",
+        "image/jpeg" => "jpg",
+        _ => return None,
+    };
+    Some(Attachment { name: format!("{name}.{ending}"), media_type, bytes })
+}
+
 impl<'a> Message<'a> {
     fn new(context: &'a ExecutorContext, id: &'a InstanceId, visit: &'a Visit, about: &'a str) -> Self {
         let series = series(context, id, visit, about);
@@ -263,11 +277,13 @@ impl<'a> Message<'a> {
         let token = token.map(|token| code.unwrap_or(token));
         let is_elsewhere = mesh.started_gateway(&options.node).is_some_and(|own| Some(&own.site) != visit.site.as_ref());
         let of_building = if is_elsewhere { visit.site.as_ref().and_then(|site| mesh.api_of_site(site)) } else { None };
+        let is_for_staff = matches!(about, "question" | "arrival");
         Self {
             context,
             id,
             visit,
             about,
+            organisation: if is_for_staff { None } else { mesh.declared_organisation().cloned() },
             view: GuestView {
                 emergency,
                 ..guest_view(&mesh, series.first().map_or(visit, |(_, first)| first), &options.writer.organisation, now).with_token(token)
@@ -366,11 +382,16 @@ impl<'a> Message<'a> {
     }
 
     fn draft(&self, recipient: &Recipient) -> Mail {
+        self.draft_with(recipient, &MailBrand::default())
+    }
+
+    fn draft_with(&self, recipient: &Recipient, brand: &MailBrand) -> Mail {
         let dates = self.series.iter().filter(|_| self.series.len() > 1).filter_map(|(_, visit)| visit.from.map(|from| from.to_rfc3339()));
         (self.context.options.writer.letters.visit)(&Draft {
             language: self.language_of(recipient),
             about: self.about,
             visit: &self.view,
+            brand,
             system_codes: &self.system_codes,
             dates: &dates.collect::<Vec<_>>(),
             link: recipient.link.as_deref(),
@@ -379,7 +400,15 @@ impl<'a> Message<'a> {
     }
 
     fn letter(&self, recipient: &Recipient, mailer: Option<&Mailer>) -> Letter {
-        let mail = self.draft(recipient);
+        let organisation = self.organisation.as_deref();
+        let logo = enclose("logo", organisation.and_then(Organisation::logo_picture));
+        let welcome = enclose("welcome", organisation.and_then(Organisation::welcome_picture));
+        let brand = MailBrand {
+            colour: organisation.and_then(|own| own.colour.as_deref()).map(str::to_owned),
+            logo: logo.as_ref().map(|file| file.name.clone()),
+            picture: welcome.as_ref().map(|file| file.name.clone()),
+        };
+        let mail = self.draft_with(recipient, &brand);
         let calendar = REPEATED_BY_FLOW.contains(&self.about).then(|| {
             let organizer = mailer.and_then(|mailer| mailer.from().ok()).map(|from| from.email.to_string()).unwrap_or_default();
             let meeting = Meeting {
@@ -400,7 +429,7 @@ impl<'a> Message<'a> {
         let others = codes.filter_map(|(index, code)| Some((system_picture(index), BASE64_STANDARD.decode(code.png.as_ref()?).ok()?)));
         let pictures = mail.picture.map(|bytes| (PICTURE.to_owned(), bytes)).into_iter().chain(others);
         let pictures = pictures.map(|(name, bytes)| Attachment { name, media_type: "image/png".into(), bytes });
-        let (images, attachments) = (pictures.collect(), calendar.into_iter().collect());
+        let (images, attachments) = (pictures.chain(logo).chain(welcome).collect(), calendar.into_iter().collect());
         Letter {
             subject: mail.subject,
             text: mail.text,

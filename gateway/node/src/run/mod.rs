@@ -93,12 +93,15 @@ pub struct Confirmations {
 pub struct WebInterface {
     pub pages: api::Pages,
     pub letters: spalla_api::letters::Letters,
+    /// Reads the languages for visitors that lie beside this configuration file.
+    pub add_languages: fn(&Path),
 }
 
 /// Runs until SIGTERM, Ctrl-C, or a fatal error.
 pub fn run(path: &Path, confirmed: Confirmations, interface: WebInterface) -> Result<ExitCode> {
     prepare_process()?;
     let config = Config::load(path)?;
+    (interface.add_languages)(path);
     let open_files = open_file_limit::raise_limit();
     crate::backup::refuse_unfinished_restore(&config.data)?;
     spalla_compat::data::convert_folder(&config.data, config.node)?;
