@@ -259,6 +259,31 @@ mod tests {
         }
     }
 
+    /// A pass is a "Pass", a badge or card a "Karte", and a passport a "Reisepass".
+    #[test]
+    fn ausweis_is_only_an_identity_document() {
+        let says_ausweis = |german: &str| german.to_lowercase().contains("ausweis");
+        let assert_document = |english: &str, german: &str| {
+            let is_document = ["ID", "document", "dentity"].into_iter().any(|word| english.contains(word));
+            let count = |word: &str| german.to_lowercase().matches(word).count();
+            let is_only_document = !english.contains("badge") || count("ausweis") == count("ausweisdokument");
+            assert!(is_document && is_only_document, "`{german}` says Ausweis, but the English text is `{english}`");
+        };
+        let words = Words::load();
+        for key in keys("de") {
+            let [english, german] = ["en", "de"].map(|code| words.get(code, &key, &FluentArgs::new()));
+            if says_ausweis(&german) {
+                assert_document(&english, &german);
+            }
+        }
+        for path in ["words/library.de.json", "words/questions.de.json"] {
+            let texts: BTreeMap<String, String> = serde_json::from_str(&assets::text(path).unwrap()).unwrap();
+            for (english, german) in texts.iter().filter(|(_, german)| says_ausweis(german)) {
+                assert_document(english, german);
+            }
+        }
+    }
+
     /// Finds `t("key"` and `t('key'` in templates. Keys that are built from values end with a dash there, and must have a message.
     #[test]
     fn every_message_in_a_template_exists() {

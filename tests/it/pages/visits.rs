@@ -338,7 +338,7 @@ impl Building {
         assert!(page.contains("The pass is revoked") && !page.contains(opens) && !page.contains("Show the pass"), "{page}");
         assert!(!page.contains(paused) && page.contains("/check-out"), "the visitor is still inside: {page}");
         let page = german(&self.rita).page(vera).await;
-        assert!(page.contains("Besuchs wurde abgebrochen.") && page.contains("Der Ausweis wurde entzogen"), "{page}");
+        assert!(page.contains("Besuchs wurde abgebrochen.") && page.contains("Der Pass wurde entzogen"), "{page}");
         let pass = self.rita.page(&format!("{vera}/pass")).await;
         assert!(pass.contains("This pass is blocked or revoked") && !pass.contains(opens), "{pass}");
         let left = self.rita.submit(vera, &format!("{vera}/check-out"), &[]).await;

@@ -52,7 +52,7 @@ modes-sought = { $count ->
    *[other] { $count } Personen werden vermisst oder brauchen Hilfe.
 }
 evacuation-cut-off = { $site } hat keine Verbindung, die Entwarnung der Räumung kann nicht ankommen. Räumung in diesem Gebäude beenden?
-door-rules-suspended = Während der Abriegelung lässt hier keine Regel und kein Pass jemanden ein. Das tun nur Notfallausweise.
+door-rules-suspended = Während der Abriegelung lässt hier keine Regel und kein Pass jemanden ein. Das tun nur Notfallpässe.
 modes-none = Keine Abriegelung.
 modes-stale = Dieses Gateway hat keinen aktuellen Stand des Gebäudes. Die Liste kann veraltet sein.
 modes-title-unconfirmed = Türen ohne Bestätigung

@@ -1,7 +1,7 @@
 # Was ausgefallen ist, auf jeder Seite
 outage-details = Details
 outage-halted = Die Gateways von { $place } können nichts entscheiden.
-outage-halted-works = Karten und Ausweise öffnen dort möglicherweise nicht. Alarme können hier fehlen: Beobachten Sie die Alarmzentralen. Fest verdrahtete Ausgänge und Notöffnungen funktionieren weiter.
+outage-halted-works = Karten und Pässe öffnen dort möglicherweise nicht. Alarme können hier fehlen: Beobachten Sie die Alarmzentralen. Fest verdrahtete Ausgänge und Notöffnungen funktionieren weiter.
 outage-cut-off = { $place } hat keinen Kontakt zu den anderen Gebäuden.
 outage-cut-off-works = Türen und die Abläufe dieses Gebäudes funktionieren. Änderungen an Personen und Einstellungen müssen warten.
 outage-stopped-flows = Diese Abläufe brauchen die anderen Gebäude und starten hier nicht:

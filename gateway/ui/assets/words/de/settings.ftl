@@ -3,7 +3,7 @@
 organisation-title = Organisation
 organisation-help = Name, Logo und wie lange Besuche und Ausgeschiedene aufbewahrt werden
 organisation-name = Name
-organisation-name-hint = Steht auf allen Seiten und auf Ausweisen.
+organisation-name-hint = Steht auf allen Seiten und auf Pässen.
 organisation-visits-kept = Besuche aufbewahren (Tage)
 organisation-visits-kept-hint = 1 bis 3650. So lange nach seinem Ende wird ein Besuch gelöscht, und der Name des Gastes verschwindet aus dem Verlauf. Nach dem Speichern gilt das auch für Besuche von vor einem Upgrade.
 organisation-leavers-kept = Ausgeschiedene Personen aufbewahren (Tage)
@@ -14,7 +14,7 @@ organisation-logo-hint = PNG, JPEG, WebP oder SVG, höchstens { $size } KiB. All
 organisation-logo-upload = Logo hochladen
 organisation-logo-remove = Logo entfernen
 mail-title = Mailserver
-mail-help = Für Einladungen, Ausweise und Freigaben
+mail-help = Für Einladungen, Pässe und Freigaben
 mail-none = Es gibt keinen Mailserver. Besucher und Gastgeber erhalten keine E-Mails, bis Sie einen eintragen.
 mail-only-some = Einige Gateways haben keinen Mailserver, daher werden E-Mails nicht immer gesendet. Einen Server, den Sie hier eintragen, verwenden alle.
 mail-password-missing = Einigen Gateways fehlt das Passwort, sie können keine E-Mails senden. Geben Sie es erneut ein.
@@ -75,7 +75,7 @@ building-zone-hint = Gilt für Besuche, Zeitpläne und alle Uhrzeiten auf den Se
 building-no-zone = Keine Zeitzone
 building-no-zone-help = { $name } hat noch keine Zeitzone, daher gelten Zeiten in UTC.
 building-address = Adresse
-building-address-hint = Wird auf Ausweise gedruckt.
+building-address-hint = Wird auf Pässe gedruckt.
 building-as-text = Als Text bearbeiten oder löschen
 
 # Einstellungen
@@ -133,5 +133,5 @@ settings-edit = Als Text bearbeiten
 settings-edit-help = Für die Technik: Deklarationen jeder Art, wie auf der Kommandozeile.
 settings-checked = Das kann gespeichert werden: { $what }
 done-settings-applied = Gespeichert.
-done-settings-pending = Eine zweite Person muss dieser Änderung zustimmen. Was sie einer Person oder einem Ausweis nimmt, und ein neues Verbot, gelten sofort. Alles andere bleibt bis dahin, wie es ist, auch für jene, die eine geänderte Regel ausschließen würde, und für jene, die eine Gruppe oder Abteilung mit einem Verbot verlassen würden.
+done-settings-pending = Eine zweite Person muss dieser Änderung zustimmen. Was sie einer Person oder einer Karte nimmt, und ein neues Verbot, gelten sofort. Alles andere bleibt bis dahin, wie es ist, auch für jene, die eine geänderte Regel ausschließen würde, und für jene, die eine Gruppe oder Abteilung mit einem Verbot verlassen würden.
 refused-kiosk-host = Keine einzelne Person hat diesen Namen. Bitte Vor- und Nachnamen eingeben.
