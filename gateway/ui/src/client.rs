@@ -1,8 +1,10 @@
 //! Calls the public API inside this process, with the session of the person who opened the page. Pages have no other access to the gateway,
 //! so they can show and do only what the API allows this person.
 
+use super::building_switch::{BuildingSwitch, SITE_COOKIE};
 use super::error::{ApiRefusal, PageError};
 use super::form_responses::FormPage;
+use super::navigation::Navigation;
 use super::{emergency_list, templates, translations, visitor_languages};
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
@@ -41,6 +43,8 @@ pub struct Client {
     pub address: String,
     /// For pages about buildings in several time zones. `None`: not known yet.
     pub browser_zone: Option<String>,
+    /// The building that was last chosen with the switch. It need not exist.
+    pub chosen_site: Option<String>,
     /// The browser uses HTTPS, possibly through a proxy.
     pub is_secure: bool,
     /// Why the form was refused that this page has sent.
@@ -221,6 +225,7 @@ impl Client {
         let defaults = json!({
             "brand": brand, "locale": self.locale(),
             "me": me, "language": self.language, "languages": visitor_languages::offered_at(path), "path": path, "address": self.address,
+            "navigation": Navigation::new(me, &self.address), "building_switch": BuildingSwitch::new(me, &self.address, &values),
             "zone": zone_of(me, values["site"].as_str()), "notice": self.notice(), "problem": null,
             "unstarted_flows": self.unstarted_flows(),
             "refusal": self.refusal.as_ref().map(ApiRefusal::problem),
@@ -287,6 +292,7 @@ impl FromRequestParts<super::Ui> for Client {
             accepted: text(header::ACCEPT_LANGUAGE).to_owned(),
             address: address.unwrap_or_else(|| "/".into()),
             browser_zone: cookie(&parts.headers, ZONE_COOKIE).filter(|zone| TimeZone::get(zone).is_ok()),
+            chosen_site: cookie(&parts.headers, SITE_COOKIE),
             refusal: parts.extensions.get().cloned(),
             confirmation: parts.extensions.get().cloned(),
             is_secure: ui.has_tls || parts.headers.get("x-forwarded-proto").is_some_and(|scheme| scheme == "https"),

@@ -19,6 +19,7 @@ mod badges;
 mod blocks;
 mod brand;
 mod browser_security;
+mod building_switch;
 mod buildings;
 mod change_over;
 pub mod client;
@@ -67,6 +68,7 @@ mod monitors;
 mod muster;
 mod muster_links;
 mod muster_reports;
+mod navigation;
 mod organisation;
 mod own_channels;
 mod own_pin;
@@ -225,6 +227,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
 pub fn frame(pages: Router<Ui>, api: Router, has_tls: bool) -> Router {
     let ui = Ui::new(api, has_tls);
     pages
+        .layer(middleware::from_fn_with_state(ui.clone(), building_switch::follow_choice))
         .merge(assets::routes())
         .merge(brand::routes())
         .layer(middleware::from_fn_with_state(ui.clone(), access::confirmation::ask))

@@ -71,8 +71,14 @@ if (new URLSearchParams(location.search).has("shown") && !document.querySelector
   if (refusal?.getBoundingClientRect().bottom > innerHeight * 0.75) refusal.scrollIntoView({ block: "center" });
 }
 
-// On a phone, the navigation and tabs scroll sideways. They begin with the current entry in view.
-for (const entry of document.querySelectorAll(":is(.side nav, .tabs) > [aria-current]")) {
+// The choice of a building lasts from page to page: see building_switch.rs.
+document.addEventListener("click", (event) => {
+  const choice = event.target instanceof Element && event.target.closest("#building-switch a");
+  if (choice) document.cookie = `spalla_site=${choice.getAttribute("data-site")}; path=/; samesite=lax`;
+});
+
+// On a phone, tabs scroll sideways. They begin with the current one in view.
+for (const entry of document.querySelectorAll(".tabs > [aria-current]")) {
   const [own, bar] = [entry.getBoundingClientRect(), entry.parentElement.getBoundingClientRect()];
   if (own.right > bar.right) entry.parentElement.scrollLeft = own.left - bar.left - (bar.width - own.width) / 2;
 }

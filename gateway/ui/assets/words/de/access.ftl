@@ -1,7 +1,6 @@
 # Access management
-nav-access = Zutritt
 access-title = Zutritt
-access-tab-rules = Regeln
+access-tab-rules = Zutrittsregeln
 access-tab-groups = Gruppen
 access-tab-schedules = Zeitpläne
 access-tab-holidays = Feiertage

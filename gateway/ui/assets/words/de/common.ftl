@@ -2,11 +2,17 @@
 
 # Navigation
 nav-label = Hauptmenü
+nav-section = Seiten dieses Bereichs
+nav-more = Mehr
+nav-home = Start
+nav-security = Sicherheit
+nav-inbox = Posteingang
+nav-overview = Übersicht
+nav-administration = Verwaltung
 nav-buildings = Gebäude
 nav-visits = Besuche
 nav-doors = Türen
 nav-muster = Sammelplatz
-nav-work = Aufgaben
 nav-devices = Geräte
 nav-flows = Abläufe
 nav-audit = Protokoll

@@ -19,7 +19,6 @@ library-update-help = Ihre Einstellungen bleiben erhalten, und was gerade läuft
 library-differences = Unterschiede
 library-no-update = Es gibt keine neuere Fassung.
 library-settings = Einstellungen
-library-all-buildings = Alle Gebäude
 library-all-buildings-help = Diese Werte gelten in jedem Gebäude, das keine eigenen hat.
 library-use-at = Speichern und einschalten: { $site }
 library-use-everywhere = Speichern und in allen Gebäuden einschalten

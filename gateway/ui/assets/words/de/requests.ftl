@@ -34,7 +34,6 @@ request-refused-person = Das passt auf niemanden oder auf mehrere Personen. Gebe
 request-refused-for-others = Sie können diesen Antrag nur für sich selbst stellen. Für andere wenden Sie sich an den Empfang.
 request-refused-own-approval = Sie können Ihren eigenen Antrag nicht unterschreiben. Nennen Sie eine andere Person.
 done-request-sent = Ihr Antrag wurde gesendet.
-work-help = Fragen und Aufgaben, die auf Sie warten, die dringendsten zuerst.
 work-for = Für { $who }
 work-mail-subject = Zu erledigen: { $title }
 work-mail-heading = Etwas wartet auf Sie

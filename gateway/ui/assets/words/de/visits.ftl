@@ -163,7 +163,6 @@ record-visit-document-unmatched = { $who } hat ein Dokument gelesen, das zu kein
 record-watch-list-added = { $who } hat einen Eintrag zur Beobachtungsliste hinzugefügt
 record-watch-list-removed = { $who } hat einen Eintrag aus der Beobachtungsliste entfernt
 visits-mine = Meine Besucher
-visits-all-buildings = Alle Gebäude
 visits-day = Tag
 visits-last-day = Letzter Tag
 visits-walk-in = Spontanbesuch

@@ -1,7 +1,6 @@
 # Aufgaben
 work-title = Aufgaben
-work-mine = Meine
-work-all = Alle
+work-all = Alle Aufgaben
 work-none = Nichts zu tun.
 work-start = Antrag stellen
 work-open = Öffnen

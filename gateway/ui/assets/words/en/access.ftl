@@ -1,7 +1,6 @@
 # Access management
-nav-access = Access
 access-title = Access
-access-tab-rules = Rules
+access-tab-rules = Access rules
 access-tab-groups = Groups
 access-tab-schedules = Schedules
 access-tab-holidays = Holidays

@@ -2,11 +2,17 @@
 
 # Navigation
 nav-label = Main menu
+nav-section = Pages of this section
+nav-more = More
+nav-home = Home
+nav-security = Security
+nav-inbox = Inbox
+nav-overview = Overview
+nav-administration = Administration
 nav-buildings = Buildings
 nav-visits = Visitors
 nav-doors = Doors
 nav-muster = Roll call
-nav-work = My work
 nav-devices = Devices
 nav-flows = Flows
 nav-audit = Records

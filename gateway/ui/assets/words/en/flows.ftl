@@ -19,7 +19,6 @@ library-update-help = Your settings are kept, and whatever is running ends with 
 library-differences = Differences
 library-no-update = There is no newer version.
 library-settings = Settings
-library-all-buildings = All buildings
 library-all-buildings-help = These values apply in each building that has none of its own.
 library-use-at = Save, and switch it on at { $site }
 library-use-everywhere = Save, and switch it on in all buildings

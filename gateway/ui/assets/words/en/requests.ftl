@@ -34,7 +34,6 @@ request-refused-person = This matches no one, or several people. Enter the full 
 request-refused-for-others = You can make this request only for yourself. For somebody else, ask reception.
 request-refused-own-approval = You cannot sign your own request. Name somebody else.
 done-request-sent = Your request was sent.
-work-help = Questions and tasks that wait for you, the most urgent first.
 work-for = For { $who }
 work-mail-subject = To do: { $title }
 work-mail-heading = Something is waiting for you

@@ -163,7 +163,6 @@ record-visit-document-unmatched = { $who } read a document that matches no singl
 record-watch-list-added = { $who } added an entry to the watch list
 record-watch-list-removed = { $who } removed an entry from the watch list
 visits-mine = My visitors
-visits-all-buildings = All buildings
 visits-day = Day
 visits-last-day = Last day
 visits-walk-in = Walk-in

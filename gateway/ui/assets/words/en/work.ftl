@@ -1,7 +1,6 @@
 # Work
 work-title = My work
-work-mine = Mine
-work-all = Everyone’s
+work-all = Everyone’s work
 work-none = Nothing to do.
 work-start = Start a request
 work-open = Open

@@ -1,0 +1,162 @@
+//! The switch for the building in the frame.
+//!
+//! Only its address decides which building a page is about, so a console that refreshes itself never changes its building, whatever is
+//! chosen in another window. The choice is kept in a cookie, and becomes part of the address when a page is opened without one.
+
+use crate::client::Client;
+use crate::emergency_list::list;
+use crate::segment;
+use axum::extract::Request;
+use axum::http::{Method, header};
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Redirect, Response};
+use serde::Serialize;
+use serde_json::Value;
+
+/// Set by `small-elements.js`.
+pub const SITE_COOKIE: &str = "spalla_site";
+
+/// The pages that have the switch, and what they show. `*` is any one segment.
+const PAGES: [(&str, Shows); 14] = [
+    ("/visits", Shows::OneOrAll),
+    ("/visits/figures", Shows::OneOrAll),
+    ("/doors", Shows::One),
+    ("/alarms", Shows::One),
+    ("/muster/*", Shows::OneInPath),
+    ("/registers/*", Shows::OneOrAll),
+    ("/registers/*/list", Shows::OneOrAll),
+    ("/registers/*/figures", Shows::OneOrAll),
+    ("/flows/library", Shows::One),
+    ("/flows/settings/*/*", Shows::OneOrAll),
+    ("/audit", Shows::OneOrAll),
+    ("/reports", Shows::OneOrAll),
+    ("/devices", Shows::OneOrAll),
+    ("/setup/visitors", Shows::One),
+];
+/// The pages that open with the last choice. A register can lack that building, and a form must not change what it saves to.
+const FOLLOW_THE_CHOICE: [&str; 8] =
+    ["/visits", "/visits/figures", "/doors", "/alarms", "/flows/library", "/audit", "/reports", "/devices"];
+/// Parameters that mean nothing in another building. The others, such as a search, stay.
+const OF_ONE_VIEW: [&str; 10] = ["site", "after", "since", "alarm", "floor", "opening", "verify", "done", "shown", "not-started"];
+
+#[derive(Clone, Copy, PartialEq)]
+enum Shows {
+    One,
+    /// The last segment of the path names the building.
+    OneInPath,
+    OneOrAll,
+}
+
+#[derive(Serialize)]
+pub struct BuildingSwitch {
+    /// The building that the page is about. Empty: all.
+    site: String,
+    /// The address of the page for all buildings, if it can show them.
+    all: Option<String>,
+    choices: Vec<Choice>,
+}
+
+#[derive(Serialize)]
+struct Choice {
+    name: String,
+    address: String,
+}
+
+impl BuildingSwitch {
+    /// `None`: this page has no switch, or the reader has no choice. `values` are the variables of the page.
+    pub fn new(me: &Value, address: &str, values: &Value) -> Option<Self> {
+        let (path, query) = address.split_once('?').unwrap_or((address, ""));
+        let (_, shows) = PAGES.into_iter().find(|(pattern, _)| has_shape(path, pattern))?;
+        let mut names = buildings(me);
+        if let Some(of_register) = values["register"]["sites"].as_array() {
+            names.retain(|name| of_register.iter().any(|site| site.as_str() == Some(*name)));
+        } else if !sees_buildings(me) {
+            return None;
+        }
+        if names.len() < 2 {
+            return None;
+        }
+        let is_kept = |pair: &&str| !pair.is_empty() && !OF_ONE_VIEW.contains(&pair.split('=').next().unwrap_or_default());
+        let kept: Vec<&str> = query.split('&').filter(is_kept).collect();
+        let address_of = |name: &str| match (shows, path.rsplit_once('/')) {
+            (Shows::OneInPath, Some((parent, _))) => format!("{parent}/{}", segment(name)),
+            _ => with_site(path, &kept, name),
+        };
+        let asked = form_urlencoded::parse(query.as_bytes()).find(|(name, _)| name == "site").map(|(_, site)| site.into_owned());
+        let all = if kept.is_empty() { path.to_owned() } else { format!("{path}?{}", kept.join("&")) };
+        Some(Self {
+            site: values["site"].as_str().map(str::to_owned).or(asked).unwrap_or_default(),
+            all: (shows == Shows::OneOrAll).then_some(all),
+            choices: names.into_iter().map(|name| Choice { name: name.to_owned(), address: address_of(name) }).collect(),
+        })
+    }
+}
+
+/// Leads to the building that was chosen last. An address that asks for something, such as the records of a person, is left as it is.
+pub async fn follow_choice(client: Client, request: Request, next: Next) -> Response {
+    // Only a browser that opens a page asks for this type. A script that refreshes one does not.
+    let accepted = request.headers().get(header::ACCEPT).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    let is_opened = request.method() == Method::GET && accepted.contains("application/xhtml+xml");
+    let uri = request.uri().clone();
+    let parameters: Vec<&str> = uri.query().unwrap_or_default().split('&').filter(|pair| !pair.is_empty()).collect();
+    let is_plain = FOLLOW_THE_CHOICE.contains(&uri.path()) && parameters.iter().all(|pair| pair.starts_with("done="));
+    if is_opened
+        && is_plain
+        && let Some(chosen) = &client.chosen_site
+        && let Ok(me) = client.caller::<Value>().await
+        && sees_buildings(&me)
+        && buildings(&me).len() > 1
+        && buildings(&me).contains(&chosen.as_str())
+    {
+        return Redirect::to(&with_site(uri.path(), &parameters, chosen)).into_response();
+    }
+    next.run(request).await
+}
+
+fn with_site(path: &str, parameters: &[&str], site: &str) -> String {
+    let site = format!("site={}", segment(site));
+    let mut parameters: Vec<&str> = parameters.to_vec();
+    parameters.push(&site);
+    format!("{path}?{}", parameters.join("&"))
+}
+
+/// The names of the buildings that the reader may choose.
+fn buildings(me: &Value) -> Vec<&str> {
+    list(me, "sites").iter().filter(|site| site["is_off_limits"] != true).filter_map(|site| site["name"].as_str()).collect()
+}
+
+/// A host has only their own visitors, wherever they come.
+fn sees_buildings(me: &Value) -> bool {
+    list(me, "permissions").iter().any(|verb| matches!(verb.as_str(), Some("view" | "audit" | "devices" | "flows")))
+}
+
+fn has_shape(path: &str, pattern: &str) -> bool {
+    let is_as_long = path.split('/').count() == pattern.split('/').count();
+    is_as_long && path.split('/').zip(pattern.split('/')).all(|(given, wanted)| wanted == "*" || given == wanted)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    fn guard() -> Value {
+        json!({ "permissions": ["view"], "sites": [{ "name": "hq" }, { "name": "plant" }, { "name": "lab", "is_off_limits": true }] })
+    }
+
+    #[test]
+    fn another_building_keeps_the_search_and_drops_the_alarm() {
+        let switch = BuildingSwitch::new(&guard(), "/doors?site=hq&alarm=7&search=gate", &json!({ "site": "hq" })).unwrap();
+        let addresses: Vec<&str> = switch.choices.iter().map(|choice| choice.address.as_str()).collect();
+        assert_eq!(addresses, ["/doors?search=gate&site=hq", "/doors?search=gate&site=plant"]);
+        assert_eq!((switch.site.as_str(), switch.all), ("hq", None));
+    }
+
+    #[test]
+    fn there_is_no_switch_without_a_choice() {
+        let one = json!({ "permissions": ["view"], "sites": [{ "name": "hq" }] });
+        assert!(BuildingSwitch::new(&one, "/doors", &json!({})).is_none());
+        assert!(BuildingSwitch::new(&guard(), "/people", &json!({})).is_none());
+        assert!(BuildingSwitch::new(&guard(), "/registers/lorries", &json!({ "register": { "sites": ["plant"] } })).is_none());
+    }
+}
