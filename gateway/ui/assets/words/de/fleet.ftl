@@ -83,7 +83,6 @@ report-people = Meiste Anwesende
 report-elsewhere = Keinem Gebäude zugeordnet
 report-none = In dieser Zeit wurde nichts gemeldet.
 nav-rollouts = Konfiguration
-rollouts-help = Eine Änderung erreicht zuerst eine Installation, dann 1 %, 10 % und den Rest. Sie hält an, wenn Installationen sie ablehnen oder danach mehr Probleme haben.
 rollout-number = Änderung { $number }
 rollout-progress = { $meshes ->
     [one] { $applied } von 1 Installation

@@ -1,6 +1,5 @@
 # Abläufe
 library-title = Fertige Abläufe
-library-help = Wählen Sie einen Ablauf, schalten Sie ihn für ein Gebäude ein und füllen Sie seine Einstellungen aus.
 library-on = Eingeschaltet
 library-off = Ausgeschaltet
 library-disabled = Ausgeschaltet: Alle Fassungen dieses Ablaufs sind abgeschaltet

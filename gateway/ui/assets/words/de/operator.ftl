@@ -28,7 +28,6 @@ outage-cloud-works = In den Gebäuden funktioniert alles; Meldungen werden spät
 
 # Die Zahlen von heute
 home-today = Heute
-home-subtitle = Was ansteht, wie der Tag läuft und wie alles verbunden ist.
 home-visitors-hint = { $waiting } wartend · { $expected } erwartet
 home-arrived = Check-ins heute
 home-admitted = Durchgänge heute

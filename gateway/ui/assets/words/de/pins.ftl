@@ -44,7 +44,6 @@ record-door-duress = { $holder } hat den Bedrohungscode eingegeben: { $what }
 ## Spare cards
 spare-card = Ersatzkarte
 spare-title = Ersatzkarten
-spare-help = Eine Ersatzkarte öffnet die Türen der Person, die sie ausleiht, mit deren eigener PIN. Deren eigene Karte öffnet so lange nichts.
 spare-none = Noch keine Karte zurückgelegt.
 spare-none-ask = Es gibt keine Ersatzkarten. Bitten Sie die Stelle, die Karten ausgibt, auf dieser Seite welche zurückzulegen.
 spare-free = Am Empfang

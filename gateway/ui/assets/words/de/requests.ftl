@@ -1,7 +1,6 @@
 # Anträge, Meilensteine, Mails zu Aufgaben und die Galerie der fertigen Abläufe
 nav-requests = Anträge
 requests-title = Anträge
-requests-help = Beantragen Sie, was Sie brauchen, und sehen Sie den Stand.
 requests-mine = Meine Anträge
 requests-none = Sie haben noch keinen Antrag gestellt.
 requests-none-offered = Für Sie sind keine Anträge eingerichtet.

@@ -356,4 +356,3 @@ person-doors-rule = Persönliche Türen
 person-doors-shared = Die Regel mit den Türen dieser Person wurde von Hand erweitert. Ändern Sie sie auf ihrer eigenen Seite.
 done-person-doors = Die Türen sind gespeichert. Ein Gebäude ohne Verbindung erfährt davon, sobald es wieder verbunden ist.
 erasure-title = Datenschutzanfrage
-erasure-title-help = Suchen Sie einen Gast oder Beschäftigten und exportieren oder löschen Sie die Daten.

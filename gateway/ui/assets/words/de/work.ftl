@@ -44,7 +44,6 @@ approval-close = Sie können diese Seite schließen.
 record-work-item-overdue = Eine Frage oder Aufgabe für { $to } ist überfällig
 record-work-item-escalated = Auch in die Aufgabenliste von { $to } gestellt
 duty-title = Im Dienst
-duty-help = Wer jetzt die Aufgaben und Nachrichten jedes Teams erhält.
 duty-none = Keine Rolle hat einen Dienstplan. Aufgaben eines Teams erreichen alle mit seiner Rolle.
 duty-no-one = Niemand ist im Dienst, daher werden alle mit der Rolle erreicht.
 duty-skipped = Im Dienstplan, aber hier ohne diese Rolle: { $names }

@@ -83,7 +83,6 @@ report-people = Peak number of people
 report-elsewhere = Not at one building
 report-none = Nothing was reported in this time.
 nav-rollouts = Configuration
-rollouts-help = A change reaches one installation first, then 1 %, 10 % and the rest. It halts when installations refuse it, or have more problems afterwards.
 rollout-number = Change { $number }
 rollout-progress = { $meshes ->
     [one] { $applied } of 1 installation

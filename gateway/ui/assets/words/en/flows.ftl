@@ -1,6 +1,5 @@
 # Flows
 library-title = Ready flows
-library-help = Choose a flow, switch it on for a building, and fill in its settings.
 library-on = On
 library-off = Off
 library-disabled = Off: all versions of this flow are disabled

@@ -28,7 +28,6 @@ outage-cloud-works = Everything in the buildings works, and reports are sent lat
 
 # The figures of today
 home-today = Today
-home-subtitle = What needs you, how the day goes, and how everything is connected.
 home-visitors-hint = { $waiting } waiting · { $expected } expected
 home-arrived = Check-ins today
 home-admitted = Passages today

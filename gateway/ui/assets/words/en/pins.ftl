@@ -44,7 +44,6 @@ record-door-duress = { $holder } typed their duress code at { $what }
 ## Spare cards
 spare-card = Spare card
 spare-title = Spare cards
-spare-help = A spare card opens the doors of whoever borrows it, with their own PIN. Their own card opens nothing meanwhile.
 spare-none = No card is set aside yet.
 spare-none-ask = There are no spare cards. Ask whoever issues cards to set some aside on this page.
 spare-free = At the desk

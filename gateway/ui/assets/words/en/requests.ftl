@@ -1,7 +1,6 @@
 # Requests, milestones, mails about work items, and the gallery of ready flows
 nav-requests = Requests
 requests-title = Requests
-requests-help = Ask for what you need, and see where it stands.
 requests-mine = My requests
 requests-none = You have not made a request yet.
 requests-none-offered = No requests are set up for you.

@@ -356,4 +356,3 @@ person-doors-rule = Personal doors
 person-doors-shared = The rule with the doors of this person was extended by hand. Change it on its own page.
 done-person-doors = The doors are saved. A building that is cut off learns of it when it is connected again.
 erasure-title = Privacy request
-erasure-title-help = Find a visitor or an employee, then export or erase their data.

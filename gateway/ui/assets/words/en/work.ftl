@@ -44,7 +44,6 @@ approval-close = You can close this page.
 record-work-item-overdue = A question or task for { $to } is overdue
 record-work-item-escalated = Also added to the work list of { $to }
 duty-title = On duty
-duty-help = Who gets the work and the messages of each team now.
 duty-none = No role has a rota. Work for a team reaches everybody with its role.
 duty-no-one = No one is on duty, so everybody with the role is reached.
 duty-skipped = In the rota, but without this role here: { $names }
