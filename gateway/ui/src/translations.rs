@@ -264,7 +264,7 @@ mod tests {
     fn ausweis_is_only_an_identity_document() {
         let says_ausweis = |german: &str| german.to_lowercase().contains("ausweis");
         let assert_document = |english: &str, german: &str| {
-            let is_document = ["ID", "document", "dentity"].into_iter().any(|word| english.contains(word));
+            let is_document = ["ID", "document", "Document", "dentity"].into_iter().any(|word| english.contains(word));
             let count = |word: &str| german.to_lowercase().matches(word).count();
             let is_only_document = !english.contains("badge") || count("ausweis") == count("ausweisdokument");
             assert!(is_document && is_only_document, "`{german}` says Ausweis, but the English text is `{english}`");
