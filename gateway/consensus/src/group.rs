@@ -1,8 +1,8 @@
 //! One Raft group, as the rest of the gateway uses it.
 
-use crate::agreed_clock::TimeOfDay;
-use crate::halt::Halt;
-use crate::shared_state::SharedState;
+use crate::applying::halt::Halt;
+use crate::applying::shared_state::SharedState;
+use crate::clock::agreed_clock::TimeOfDay;
 use crate::span::SpanContext;
 use async_trait::async_trait;
 use spalla_broker::clock::wall_now;

@@ -1,20 +1,20 @@
 //! This gateway's part of the mesh: its replicas of all groups, and what they share: the log, the connections to other gateways, and the
 //! mesh listener. They run on runtime threads of their own, so that a flood of device messages cannot delay a heartbeat.
 
-use crate::applier::{Engine, RecordSink};
-use crate::clock_reader::read_other_clocks;
+use crate::applying::applier::{Engine, RecordSink};
+use crate::clock::clock_reader::read_other_clocks;
 use crate::error::StartError;
 use crate::fatal_error::Failure;
 use crate::group::GroupRef;
 use crate::log_store::LogStore;
-use crate::peers::{Gateway, Peers};
 use crate::placement::GroupPlacement;
 use crate::replica::{Replica, ReplicaStatus};
 use crate::replica_host::ReplicaHost;
 use crate::storage::{DataFolder, Log, stored_groups};
+use crate::transport::peers::{Gateway, Peers};
+use crate::transport::wire::{self, StateDigest};
 use crate::tuning::Tuning;
 use crate::wiped_disk_check::{self, Founding};
-use crate::wire::{self, StateDigest};
 use bytes::Bytes;
 use openraft::BasicNode;
 use openraft::errors::{InitializeError, RaftError};

@@ -1,6 +1,6 @@
 //! The initial members of each group. Derived from the configuration alone, so that all gateways compute the same result.
 
-use crate::peers::Gateway;
+use crate::transport::peers::Gateway;
 use spalla_shared::id::{GroupId, NodeId, SiteId, derived_u64};
 use std::collections::BTreeSet;
 

@@ -5,7 +5,7 @@
 //!                                                  ^--- outdated --'
 //! ```
 
-use crate::applier::StateView;
+use crate::applying::applier::StateView;
 use crate::group::{COMMAND_LEN_MAX, Group, ProposeError, Receipt};
 use async_trait::async_trait;
 use spalla_engine::declare::deploy::STALE;

@@ -7,8 +7,8 @@
 use crate::group::{PROPOSE_TIMEOUT, ProposeError, Receipt};
 use crate::replica::{PendingProposal, Replica, Route};
 use crate::span::SpanContext;
+use crate::transport::wire;
 use crate::types::{Proposal, RawBytes};
-use crate::wire;
 use futures::{Stream, StreamExt, TryStreamExt};
 use openraft::errors::ClientWriteError;
 use serde::{Deserialize, Serialize};

@@ -1,19 +1,19 @@
 //! This gateway's replica of one group. Implements [`Group`]: takes commands for [`propose`](crate::propose), and reports the applied
 //! state, the leader and the members.
 
-use crate::agreed_clock::{Doubt, TimeOfDay};
-use crate::applier::StateView;
-use crate::catch_up::CatchUp;
+use crate::applying::applier::StateView;
+use crate::applying::catch_up::CatchUp;
+use crate::applying::halt::Halt;
+use crate::applying::shared_state::SharedState;
+use crate::applying::state_machine::{ApplyPauser, StateMachine};
+use crate::clock::agreed_clock::{Doubt, TimeOfDay};
 use crate::group::{Group, Leadership, Member, PROPOSE_TIMEOUT, ProposeError, Receipt};
-use crate::halt::Halt;
-use crate::learner_pace::LearnerPace;
-use crate::peers::Peers;
 use crate::planning::{self, PlanningGroup};
-use crate::shared_state::SharedState;
-use crate::snapshot_transfer::{ChunkResponse, PartialSnapshot, SnapshotChunk};
 use crate::span::{Span, SpanContext};
-use crate::state_machine::{ApplyPauser, StateMachine};
 use crate::storage::EncodedSnapshot;
+use crate::transport::learner_pace::LearnerPace;
+use crate::transport::peers::Peers;
+use crate::transport::snapshot_transfer::{ChunkResponse, PartialSnapshot, SnapshotChunk};
 use crate::tuning::Tuning;
 use crate::types::{LogId, RaftVote, RawBytes, Snapshot, SnapshotMeta, Types, decode_meta};
 use async_trait::async_trait;

@@ -2,23 +2,23 @@
 //! gateway to host a further replica. Requests for other modules are passed to the service that is registered for
 //! the prefix of their method.
 
-use crate::applier::{Engine, RecordSink};
+use crate::applying::applier::{Engine, RecordSink};
+use crate::applying::state_machine::StateMachine;
 use crate::error::StartError;
 use crate::fatal_error::Failure;
-use crate::learner_pace::LearnerPace;
 use crate::log_store::LogStore;
-use crate::network::PeerClientFactory;
-use crate::peers::Peers;
 use crate::planning;
 use crate::propose;
 use crate::replica::{Raft, Replica, ReplicaStatus};
-use crate::snapshot_transfer::SnapshotChunk;
-use crate::state_machine::StateMachine;
 use crate::storage::{Log, SnapshotStore};
 use crate::supervisor;
+use crate::transport::learner_pace::LearnerPace;
+use crate::transport::network::PeerClientFactory;
+use crate::transport::peers::Peers;
+use crate::transport::snapshot_transfer::SnapshotChunk;
+use crate::transport::wire::{self, StartReport, StateDigest};
 use crate::tuning::Tuning;
 use crate::types::{NO_NODE, RaftVote, Types};
-use crate::wire::{self, StartReport, StateDigest};
 use async_trait::async_trait;
 use bytes::Bytes;
 use openraft::async_runtime::watch::WatchReceiver;

@@ -4,7 +4,7 @@
 
 use crate::fatal_error::Failure;
 use crate::group::Leadership;
-use crate::interrupted_change::InterruptedChange;
+use crate::operations::interrupted_change::InterruptedChange;
 use crate::replica::Replica;
 use crate::tuning::SINGLE_VOTER_HEARTBEAT;
 use crate::types::Types;

@@ -8,12 +8,13 @@ mod membership;
 mod planning;
 mod readers;
 
+use crate::applying::state_machine::StateMachine;
 use crate::fatal_error::Failure;
 use crate::log_store::LogStore;
-use crate::state_machine::StateMachine;
 use crate::storage::{Log, SnapshotStore};
+use crate::transport::wire;
 use crate::types::{LogId, RaftEntry, RaftVote, Types};
-use crate::{ProposeError, StartError, Tuning, wire};
+use crate::{ProposeError, StartError, Tuning};
 use bytes::Bytes;
 use cluster::{Cluster, ENGINE, LONG, Sink, command, named, within};
 use openraft::StorageError;

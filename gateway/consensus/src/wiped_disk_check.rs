@@ -3,9 +3,9 @@
 //! they may be starting at the same time, for example after a power failure. So the gateway waits until their reports are sufficient.
 
 use crate::error::StartError;
-use crate::peers::Gateway;
 use crate::replica_host::ReplicaHost;
-use crate::wire::{self, StartReport};
+use crate::transport::peers::Gateway;
+use crate::transport::wire::{self, StartReport};
 use spalla_shared::id::{GroupId, NodeId};
 use std::collections::BTreeMap;
 use std::time::Duration;

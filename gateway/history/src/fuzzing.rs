@@ -1,9 +1,9 @@
 //! What the fuzz target `stored` needs of the private parsers.
 
-use crate::deflate::deflate;
-use crate::mentions::Changes;
-use crate::traces;
-use crate::trail::{Block, Head};
+use crate::audit::mentions::Changes;
+use crate::audit::trail::{Block, Head};
+use crate::database::deflate::deflate;
+use crate::tables::traces;
 use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
 

@@ -9,85 +9,47 @@
 //! Readers never change anything. What has expired is deleted in the background. A full disk costs the oldest history, never a decision; after
 //! any other error the gateway stops, and no record is dropped.
 
-mod archive;
-mod audit_query;
-mod backfill;
-mod background;
-mod cancellation;
-mod capacity;
-mod checks;
-mod conversion;
-mod coverage;
-mod decisions;
-mod deflate;
-mod deleted;
+mod audit;
+mod database;
 pub mod disk;
-mod entries;
-mod erased_rows;
-mod erasure;
-mod export_file;
+mod erasing;
 #[doc(hidden)]
 pub mod fuzzing;
-mod gap;
-mod gap_transfer;
-mod group_copy;
-mod indexes;
-mod instances;
-mod mentions;
-mod passage_counts;
-mod period;
-mod prune;
-mod pruner;
-mod query;
-mod reader;
+mod gaps;
+mod pruning;
+mod queries;
 pub mod readings;
-mod recent;
-mod related;
-mod replay;
-mod retention;
-mod rewrite;
-mod rows;
-mod schema;
-mod sizes;
-mod status;
-mod traces;
-mod trail;
-mod verify;
-mod visits;
-mod wipe;
-mod write_error;
-mod writer;
+mod tables;
+mod writing;
 
-pub use archive::{archive_groups, archive_suffix, is_archived};
-pub use backfill::{Backfill, BackfillService, PREFIX as BACKFILL_PREFIX};
-pub use checks::{CheckStatus, Checks};
-pub use coverage::{HistoryCoverage, MissingHistory, describe_missing, history_lost_without};
-pub use deleted::{Checkpoint, Deleted, Position, Signer, checkpoint_text, export_text};
-pub use entries::{ClosedEntry, EntryFilter, EntryRules, EntryService, PREFIX as ENTRIES_PREFIX, keep_entries};
-pub use erased_rows::NamingRow;
-pub use erasure::ScopedErasure;
-pub use export_file::{ExportedTrail, verify_export};
-pub use gap::Gap;
-pub use group_copy::copy_groups;
-pub use passage_counts::{PassageCount, QUARTER_MS};
-pub use period::PeriodMark;
-pub use reader::{Reader, SnapshotReader, read_audit};
-pub use related::RecordRelations;
-pub use replay::PolicyReplay;
-pub use retention::{Kind, Order, Retention};
-pub use rows::{
+pub use audit::checks::{CheckStatus, Checks};
+pub use audit::export_file::{ExportedTrail, verify_export};
+pub use audit::passage_counts::{PassageCount, QUARTER_MS};
+pub use audit::period::PeriodMark;
+pub use audit::related::RecordRelations;
+pub use audit::replay::PolicyReplay;
+pub use audit::verify::{Verification, trails_in_file, verify_audit};
+pub use database::archive::{archive_groups, archive_suffix, is_archived};
+pub use database::group_copy::copy_groups;
+pub use erasing::erased_rows::NamingRow;
+pub use erasing::erasure::ScopedErasure;
+pub use gaps::backfill::{Backfill, BackfillService, PREFIX as BACKFILL_PREFIX};
+pub use gaps::coverage::{HistoryCoverage, MissingHistory, describe_missing, history_lost_without};
+pub use gaps::gap::Gap;
+pub use pruning::deleted::{Checkpoint, Deleted, Position, Signer, checkpoint_text, export_text};
+pub use pruning::retention::{Kind, Order, Retention};
+pub use queries::reader::{Reader, SnapshotReader, read_audit};
+pub use queries::rows::{
     AuditFilter, AuditRow, DecisionFilter, GapPage, GapRow, InstanceFilter, InstanceRow, PAGE_LEN_MAX, Page, TaskRow, VisibleInstances,
 };
-pub use status::{GroupHistory, HistoryStatus, StoredKind};
-pub use verify::{Verification, trails_in_file, verify_audit};
-pub use visits::{PREFIX as VISITS_PREFIX, Stubs, VisitService, fetch_visits};
-pub use writer::COMMIT_INTERVAL;
+pub use queries::status::{GroupHistory, HistoryStatus, StoredKind};
+pub use tables::entries::{ClosedEntry, EntryFilter, EntryRules, EntryService, PREFIX as ENTRIES_PREFIX, keep_entries};
+pub use tables::visits::{PREFIX as VISITS_PREFIX, Stubs, VisitService, fetch_visits};
+pub use writing::writer::COMMIT_INTERVAL;
 
 use crate::disk::{ReserveFile, disk_space};
-use background::Background;
 use parking_lot::Mutex;
-use pruner::Pruner;
-use recent::{Entry, Recent};
+use pruning::pruner::Pruner;
 use spalla_consensus::RecordSink;
 use spalla_engine::Record;
 use spalla_engine::state::audit::AuditChain;
@@ -98,7 +60,9 @@ use std::sync::Arc;
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
-use writer::{Job, Reports, RowsReply, Writer};
+use writing::background::Background;
+use writing::recent::{Entry, Recent};
+use writing::writer::{Job, Reports, RowsReply, Writer};
 
 /// Name of the file in the data folder.
 pub const FILE_NAME: &str = "history.db";
@@ -118,7 +82,7 @@ pub type OnFailure = Box<dyn FnOnce(String) + Send + 'static>;
 pub enum HistoryError {
     #[error("history file {}: {error}", path.display())]
     File { path: PathBuf, error: rusqlite::Error },
-    #[error("history file {} has format {found}, but this build supports format {}", path.display(), schema::FORMAT)]
+    #[error("history file {} has format {found}, but this build supports format {}", path.display(), database::schema::FORMAT)]
     Format { path: PathBuf, found: i64 },
     #[error("invalid history data: {0}")]
     InvalidData(String),
@@ -164,14 +128,14 @@ impl History {
         let measured = folder.to_owned();
         let pruner = Pruner::new(retention, sign, ReserveFile::open(folder, RESERVE_SIZE), move || disk_space(&measured));
         let history = Self::open_with(folder, Some(pruner), on_failure)?;
-        conversion::start(history.background())?;
+        database::conversion::start(history.background())?;
         Ok(history)
     }
 
     fn open_with(folder: &Path, pruner: Option<Pruner>, on_failure: OnFailure) -> Result<Self, HistoryError> {
         let path = folder.join(FILE_NAME);
-        let connection = schema::open_for_writing(&path)?;
-        let applied = schema::applied(&connection).map_err(|error| HistoryError::File { path: path.clone(), error })?;
+        let connection = database::schema::open_for_writing(&path)?;
+        let applied = database::schema::applied(&connection).map_err(|error| HistoryError::File { path: path.clone(), error })?;
         let failure = Arc::new(Mutex::new(None));
         let (job_tx, job_rx) = sync_channel(QUEUE_LEN_MAX);
         let (gaps_recorded_tx, gaps_recorded) = watch::channel(0);
@@ -216,7 +180,11 @@ impl History {
 
     /// Imports traces and instances of a gap. A page without `next` completes its entries. Blocks.
     pub fn import_rows(&self, group: &GroupId, page: GapPage) -> Result<usize, HistoryError> {
-        self.import_fetched(group, gap_transfer::first_entry(&page), |reply_tx| Job::ImportRows { group: group.clone(), page, reply_tx })
+        self.import_fetched(group, gaps::gap_transfer::first_entry(&page), |reply_tx| Job::ImportRows {
+            group: group.clone(),
+            page,
+            reply_tx,
+        })
     }
 
     /// Closes gaps whose history has expired at the other gateways. Returns their number. Blocks.

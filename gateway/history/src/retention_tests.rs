@@ -1,7 +1,10 @@
 //! Retention on real files.
 
 use super::*;
+use crate::audit::trail;
+use crate::database::schema;
 use crate::disk::DiskSpace;
+use crate::pruning::{prune, sizes};
 use crate::tests::{mesh, records};
 use spalla_engine::record::RecordBody;
 use spalla_shared::id::InstanceId;

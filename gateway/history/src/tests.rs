@@ -1,4 +1,7 @@
 use super::*;
+use crate::database::schema;
+use crate::gaps::gap;
+use crate::pruning::sizes;
 use spalla_engine::record::{InstanceStatus, RecordBody, TaskRecord};
 use spalla_engine::state::audit::AuditChain;
 use spalla_shared::flow::plan::FlowKey;
@@ -301,7 +304,7 @@ async fn gaps_are_filled_from_another_gateway_and_forged_audit_records_are_rejec
         assert_eq!(caught_up.import_audit_records(&mesh(), page(before).await).expect("the hash chain matches"), new, "before {before}");
     }
     assert!(caught_up.import_audit_records(&mesh(), page(27).await).is_err(), "no audit record is missing any more");
-    crate::sizes::assert_exact(caught_up.path());
+    crate::pruning::sizes::assert_exact(caught_up.path());
     let verified = valid_trail(60, &chain);
     assert_eq!(reader.verify(mesh()).await.expect("reads"), verified);
 

@@ -5,7 +5,7 @@
 //! ```
 //! All numbers are LEB128. `step` is the greatest common divisor of the values, so tenths of a degree need one byte each.
 
-use crate::deflate::damaged;
+use crate::database::deflate::damaged;
 use flate2::Compression;
 use flate2::bufread::ZlibDecoder;
 use flate2::write::ZlibEncoder;

@@ -4,7 +4,7 @@ use super::{
     Chunk, MINUTES_PER_DAY, Readings, ReadingsError, SealedDay, decode_minute, delete_tail, hash_of_text, parse_manifest, series_id,
     stored_manifest,
 };
-use crate::deflate::{damaged, deflate};
+use crate::database::deflate::{damaged, deflate};
 use rusqlite::{Connection, params};
 use serde::{Deserialize, Serialize};
 use spalla_shared::id::{NodeId, SiteId};

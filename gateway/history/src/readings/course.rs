@@ -74,7 +74,8 @@ impl Readings {
         let all: std::collections::BTreeSet<(i64, NodeId)> = sealed.filter(|(day, _)| days.contains(day)).chain(with_chunks).collect();
         let mut proofs = Vec::new();
         for (day, gateway) in all {
-            let text = self.read(|file| crate::deflate::unless_damaged(stored_manifest(file, site.as_str(), gateway.0 as i64, day)))?;
+            let text =
+                self.read(|file| crate::database::deflate::unless_damaged(stored_manifest(file, site.as_str(), gateway.0 as i64, day)))?;
             let text = text.flatten().map(|(text, _)| text);
             let manifest = parse_manifest(text.as_deref().unwrap_or_default());
             let hashes = courses.iter().map(|course| {

@@ -201,7 +201,9 @@ fn open(path: &Path) -> rusqlite::Result<Connection> {
     match file.pragma_query_value(None, "user_version", |row| row.get(0))? {
         0 => file.execute_batch(&format!("BEGIN IMMEDIATE; {TABLES} PRAGMA user_version = {FORMAT}; COMMIT;"))?,
         FORMAT => {}
-        found => return Err(crate::deflate::damaged(format!("the file has format {found}, but this build supports format {FORMAT}"))),
+        found => {
+            return Err(crate::database::deflate::damaged(format!("the file has format {found}, but this build supports format {FORMAT}")));
+        }
     }
     Ok(file)
 }
@@ -234,7 +236,7 @@ fn hash_of_text(text: &str) -> String {
 fn stored_manifest(file: &Connection, site: &str, gateway: i64, day: i64) -> rusqlite::Result<Option<(String, u32)>> {
     let mut select = file.prepare_cached("SELECT manifest, readings FROM days WHERE site = ?1 AND day = ?2 AND gateway = ?3")?;
     let found: Option<(Vec<u8>, u32)> = select.query_row(params![site, day, gateway], |row| Ok((row.get(0)?, row.get(1)?))).optional()?;
-    found.map(|(bytes, readings)| Ok((crate::deflate::inflate(&bytes)?, readings))).transpose()
+    found.map(|(bytes, readings)| Ok((crate::database::deflate::inflate(&bytes)?, readings))).transpose()
 }
 
 fn delete_tail(file: &Connection, site: &str, gateway: i64, day: i64) -> rusqlite::Result<()> {
@@ -268,7 +270,7 @@ fn seal_day(file: &Connection, site: &str, gateway: i64, day: i64) -> rusqlite::
     }
     let text = manifest_text(&manifest);
     if earlier.is_none_or(|(earlier, _)| earlier != text) {
-        let values = params![site, day, gateway, readings, hash_of_text(&text), crate::deflate::deflate(&text)];
+        let values = params![site, day, gateway, readings, hash_of_text(&text), crate::database::deflate::deflate(&text)];
         file.execute("INSERT OR REPLACE INTO days VALUES (?1, ?2, ?3, ?4, ?5, 0, ?6)", values)?;
     }
     delete_tail(file, site, gateway, day)
