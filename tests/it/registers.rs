@@ -29,9 +29,9 @@ fields:
   - { name: phone, type: phone, personal: true }
 ";
 
-/// The register and the flow under "Build a process".
+/// The register and the flow of the guide "Write a process as files".
 fn process_of_the_manual() -> String {
-    let blocks = include_str!("../../gateway/docs/reference/registers.md").split("```yaml\n").skip(1).take(2);
+    let blocks = include_str!("../../gateway/docs/process-files.md").split("```yaml\n").skip(1).take(2);
     let unindent = |block: &str| {
         block.split("```").next().unwrap_or_default().lines().map(|line| line.get(3..).unwrap_or_default()).collect::<Vec<_>>().join("\n")
     };
