@@ -1,15 +1,10 @@
 //! The switch for the building in the frame.
 //!
 //! Only its address decides which building a page is about, so a console that refreshes itself never changes its building, whatever is
-//! chosen in another window. The choice is kept in a cookie, and becomes part of the address when a page is opened without one.
+//! chosen in another window. `building_choice` makes the choice last.
 
-use crate::client::Client;
 use crate::emergency_list::list;
 use crate::segment;
-use axum::extract::Request;
-use axum::http::{Method, header};
-use axum::middleware::Next;
-use axum::response::{IntoResponse, Redirect, Response};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -33,9 +28,6 @@ const PAGES: [(&str, Shows); 14] = [
     ("/devices", Shows::OneOrAll),
     ("/setup/visitors", Shows::One),
 ];
-/// The pages that open with the last choice. A register can lack that building, and a form must not change what it saves to.
-const FOLLOW_THE_CHOICE: [&str; 8] =
-    ["/visits", "/visits/figures", "/doors", "/alarms", "/flows/library", "/audit", "/reports", "/devices"];
 /// Parameters that mean nothing in another building. The others, such as a search, stay.
 const OF_ONE_VIEW: [&str; 10] = ["site", "after", "since", "alarm", "floor", "opening", "verify", "done", "shown", "not-started"];
 
@@ -92,28 +84,7 @@ impl BuildingSwitch {
     }
 }
 
-/// Leads to the building that was chosen last. An address that asks for something, such as the records of a person, is left as it is.
-pub async fn follow_choice(client: Client, request: Request, next: Next) -> Response {
-    // Only a browser that opens a page asks for this type. A script that refreshes one does not.
-    let accepted = request.headers().get(header::ACCEPT).and_then(|value| value.to_str().ok()).unwrap_or_default();
-    let is_opened = request.method() == Method::GET && accepted.contains("application/xhtml+xml");
-    let uri = request.uri().clone();
-    let parameters: Vec<&str> = uri.query().unwrap_or_default().split('&').filter(|pair| !pair.is_empty()).collect();
-    let is_plain = FOLLOW_THE_CHOICE.contains(&uri.path()) && parameters.iter().all(|pair| pair.starts_with("done="));
-    if is_opened
-        && is_plain
-        && let Some(chosen) = &client.chosen_site
-        && let Ok(me) = client.caller::<Value>().await
-        && sees_buildings(&me)
-        && buildings(&me).len() > 1
-        && buildings(&me).contains(&chosen.as_str())
-    {
-        return Redirect::to(&with_site(uri.path(), &parameters, chosen)).into_response();
-    }
-    next.run(request).await
-}
-
-fn with_site(path: &str, parameters: &[&str], site: &str) -> String {
+pub fn with_site(path: &str, parameters: &[&str], site: &str) -> String {
     let site = format!("site={}", segment(site));
     let mut parameters: Vec<&str> = parameters.to_vec();
     parameters.push(&site);
@@ -121,12 +92,12 @@ fn with_site(path: &str, parameters: &[&str], site: &str) -> String {
 }
 
 /// The names of the buildings that the reader may choose.
-fn buildings(me: &Value) -> Vec<&str> {
+pub fn buildings(me: &Value) -> Vec<&str> {
     list(me, "sites").iter().filter(|site| site["is_off_limits"] != true).filter_map(|site| site["name"].as_str()).collect()
 }
 
 /// A host has only their own visitors, wherever they come.
-fn sees_buildings(me: &Value) -> bool {
+pub fn sees_buildings(me: &Value) -> bool {
     list(me, "permissions").iter().any(|verb| matches!(verb.as_str(), Some("view" | "audit" | "devices" | "flows")))
 }
 

@@ -19,6 +19,7 @@ mod badges;
 mod blocks;
 mod brand;
 mod browser_security;
+mod building_choice;
 mod building_switch;
 mod buildings;
 mod change_over;
@@ -227,7 +228,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
 pub fn frame(pages: Router<Ui>, api: Router, has_tls: bool) -> Router {
     let ui = Ui::new(api, has_tls);
     pages
-        .layer(middleware::from_fn_with_state(ui.clone(), building_switch::follow_choice))
+        .layer(middleware::from_fn_with_state(ui.clone(), building_choice::follow))
         .merge(assets::routes())
         .merge(brand::routes())
         .layer(middleware::from_fn_with_state(ui.clone(), access::confirmation::ask))
