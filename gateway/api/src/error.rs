@@ -52,8 +52,8 @@ impl ApiError {
         Self::new(ErrorCode::NotFound, message)
     }
 
-    pub fn internal(message: impl Into<String>) -> Self {
-        Self::new(ErrorCode::Internal, message)
+    pub fn internal(cause: impl std::fmt::Display) -> Self {
+        Self::new(ErrorCode::Internal, cause.to_string())
     }
 
     /// A successful response does not have its declared type.

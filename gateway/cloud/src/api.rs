@@ -88,7 +88,7 @@ async fn with_error_body(response: Response) -> Response {
 
 impl From<StoreError> for ApiError {
     fn from(error: StoreError) -> Self {
-        Self::internal(error.to_string())
+        Self::internal(error)
     }
 }
 

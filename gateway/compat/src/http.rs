@@ -68,7 +68,7 @@ pub async fn routes(State(uses_old_names): State<bool>, mut request: Request, ne
     let (mut parts, body) = response.into_parts();
     let bytes = match to_bytes(body, usize::MAX).await {
         Ok(bytes) => bytes,
-        Err(error) => return ApiError::internal(error.to_string()).into_response(),
+        Err(error) => return ApiError::internal(error).into_response(),
     };
     parts.headers.remove(header::CONTENT_LENGTH);
     let bytes = if is_json {
@@ -104,7 +104,7 @@ pub async fn bodies(request: Request, next: Next) -> Response {
     parts.headers.remove(header::CONTENT_LENGTH);
     match tokio::task::spawn_blocking(move || translate(bytes)).await {
         Ok(bytes) => next.run(Request::from_parts(parts, Body::from(bytes))).await,
-        Err(error) => ApiError::internal(error.to_string()).into_response(),
+        Err(error) => ApiError::internal(error).into_response(),
     }
 }
 

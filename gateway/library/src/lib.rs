@@ -17,7 +17,7 @@ pub use additions::{DEFAULT_FLOWS, add_missing, default_flows, defaults, missing
 pub use bridges::bridge_profile;
 pub use change_over::{BuildingChange, ChangeOver};
 pub use item::{Item, Kind, connector, connectors, find, items, profile, sub_flows};
-pub use plans::{ready_plan, ready_plan_text, ready_plans};
+pub use plans::{ready_plan, ready_plan_text};
 
 #[cfg(test)]
 mod access_system_tests;

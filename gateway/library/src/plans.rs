@@ -28,10 +28,6 @@ pub fn ready_plan(name: &str) -> Option<EmergencyPlan> {
     }
 }
 
-pub fn ready_plans() -> Vec<EmergencyPlan> {
-    TEXTS.into_iter().filter_map(|(name, _)| ready_plan(name)).collect()
-}
-
 /// Also for a building that is added later.
 pub(crate) fn is_on_anywhere(mesh: &State, flow: &str) -> bool {
     let Some(key) = mesh.current_flow(flow) else { return false };

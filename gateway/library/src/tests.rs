@@ -111,7 +111,7 @@ fn default_flows_are_deployed_once_and_never_beside_those_of_the_mesh() {
     assert!(["alarm", "open-door", "visitor"].iter().all(|name| wants(&world, &format!("spalla/{name}"))));
     let gets_plan = |world: &World| crate::defaults(&world.state).iter().any(|resource| matches!(resource, Resource::EmergencyPlan(_)));
     assert!(gets_plan(&world) && !wants(&world, "spalla/lockdown") && !wants(&world, "spalla/end-lockdown"));
-    assert_eq!(crate::ready_plans().len(), 2);
+    assert!(crate::ready_plan("fire").is_some() && crate::ready_plan("lockdown").is_some());
     apply(&mut world, &format!("{}\n---\n{}", flow("spalla/alarm", "0.1.0", ""), flow("acme/lock", "1.0.0", "form: lockdown")));
     assert!(!wants(&world, "spalla/alarm") && !wants(&world, "spalla/lockdown") && !gets_plan(&world));
     for item in default_flows(&world.state) {

@@ -1,13 +1,13 @@
 //! A building can have several emergencies. Pages and the report to the cloud name one: a real one before a drill, and a fire first.
 
 use crate::ingress::log_offset::offset_between;
-use crate::mode_report::as_entered;
 use spalla_api::access::guidance::{EmergencyKind, EmergencyName};
 use spalla_consensus::GroupRef;
 use spalla_engine::state::emergency::Emergency;
 use spalla_engine::state::muster::MarkState;
 use spalla_shared::cloud_messages::{ReportedEmergency, ReportedRollCall};
 use spalla_shared::id::{AreaName, SiteId};
+use spalla_shared::outside_text::as_entered;
 use spalla_shared::resource::EmergencyPlan;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;

@@ -4,7 +4,7 @@ use spalla_consensus::GroupRef;
 use spalla_engine::doors::modes::summary::{DoorSummary, summary};
 use spalla_engine::state::door_mode::ModeOrder;
 use spalla_shared::cloud_messages::{ModeReport, ReportedMode, ReportedPlan, UnconfirmedDoor};
-use spalla_shared::outside_text::unmark;
+use spalla_shared::outside_text::as_entered;
 
 /// Lockdowns, and fire releases, in one report. The doors of further ones are still counted.
 const MODES_MAX: usize = 20;
@@ -50,8 +50,4 @@ fn modes(mut orders: Vec<ModeOrder>) -> Vec<ReportedMode> {
 
 fn door(door: &DoorSummary) -> Option<UnconfirmedDoor> {
     Some(UnconfirmedDoor { id: door.id.to_string(), title: as_entered(&door.title), reason: door.doubt?.as_str().into() })
-}
-
-pub fn as_entered(text: &str) -> String {
-    unmark(text).unwrap_or_else(|| text.to_owned())
 }

@@ -1,6 +1,5 @@
 //! Which work items are alarms, for the API and for the report to the cloud.
 
-use crate::mode_report::as_entered;
 use spalla_api::devices::alarms::danger_to_life;
 use spalla_consensus::GroupRef;
 use spalla_engine::State;
@@ -8,6 +7,7 @@ use spalla_engine::state::work_item::{WorkItem, WorkItemKind};
 use spalla_shared::cloud_messages::{AlarmHolder, AlarmReport, ReportedAlarm};
 use spalla_shared::flow::plan::FlowKey;
 use spalla_shared::id::{Actor, DeviceId, SiteId};
+use spalla_shared::outside_text::as_entered;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;

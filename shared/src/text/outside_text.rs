@@ -41,6 +41,11 @@ pub fn mark(text: &str) -> Option<String> {
     Some(marked + &text[start..])
 }
 
+/// The text as it was entered.
+pub fn as_entered(text: &str) -> String {
+    unmark(text).unwrap_or_else(|| text.to_owned())
+}
+
 /// The text as it was entered; `None` if it has no mark.
 pub fn unmark(text: &str) -> Option<String> {
     let without = |text: &str, mark: &str| {

@@ -3,7 +3,7 @@
 use super::states::PropertyState;
 use crate::Access::Needs;
 use crate::{Page, Scope, Time, endpoints};
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 use spalla_shared::id::{DeviceId, NodeId, SiteId};
 use spalla_shared::verb::Verb;
 use std::collections::BTreeMap;
@@ -76,7 +76,7 @@ pub struct DeviceRow {
     pub since: Time,
     pub has_password: bool,
     /// By property, for example `open`. Only with `states=true`; null if its gateway did not answer or has not received any.
-    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "crate::content::keep_null", skip_serializing_if = "Option::is_none")]
     pub states: Option<Option<BTreeMap<String, PropertyState>>>,
     /// The states of `contact`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -84,9 +84,4 @@ pub struct DeviceRow {
     /// Number of open alarms of the device and of `contact`. Only with `states=true`, and at a gateway of its building.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub open_alarms: Option<usize>,
-}
-
-/// Distinguishes null from a field that is absent.
-fn present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<Option<T>, D::Error> {
-    T::deserialize(deserializer).map(Some)
 }

@@ -83,7 +83,7 @@ impl Export {
             }
         }
         let written = tokio::task::spawn_blocking(move || workbook("Events", &COLUMNS, COLUMNS.len(), &rows)).await;
-        written.map_err(|error| ApiError::internal(error.to_string()))?.map_err(|error| ApiError::internal(error.to_string()))
+        written.map_err(ApiError::internal)?.map_err(ApiError::internal)
     }
 
     async fn next_events(&mut self) -> Result<Vec<StoredEvent>, crate::store::StoreError> {

@@ -89,7 +89,7 @@ async fn file(name: &str, format: &str, lines: Vec<ReportLine>) -> Result<Report
         }
         Format::Xlsx => {
             let written = tokio::task::spawn_blocking(move || workbook("Usage", &COLUMNS, 2, &rows)).await;
-            written.map_err(|error| ApiError::internal(error.to_string()))?.map_err(|error| ApiError::internal(error.to_string()))?
+            written.map_err(ApiError::internal)?.map_err(ApiError::internal)?
         }
     };
     let disposition = format!("attachment; filename=\"{name}.{}\"", format.extension());

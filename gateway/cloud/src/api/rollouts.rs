@@ -28,7 +28,7 @@ async fn start(app: App, session: Session, StartRollout { body }: StartRollout) 
         return Err(ApiError::invalid(format!("`soak_minutes` can be at most {SOAK_MINUTES_MAX}")));
     }
     let read = tokio::task::spawn_blocking(move || resource::read(&documents).map(|_| documents)).await;
-    let documents = read.map_err(|error| ApiError::internal(error.to_string()))?.map_err(|diagnostics| {
+    let documents = read.map_err(ApiError::internal)?.map_err(|diagnostics| {
         let first = diagnostics.first().map(ToString::to_string).unwrap_or_default();
         ApiError::invalid(format!("nothing was started. {first}")).with_details(json!(diagnostics))
     })?;

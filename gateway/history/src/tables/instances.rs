@@ -72,7 +72,7 @@ fn changes<'e>(entries: impl Iterator<Item = &'e Entry>, is_wanted: impl Fn(&Ins
             RecordBody::InstanceEnded { instance, status, output, problem, site } if is_wanted(instance) => {
                 let unknown = || Change { row: without_start(instance, group, record.at), started_index: None };
                 let row = &mut changes.entry(instance.clone()).or_insert_with(unknown).row;
-                row.status = status_text(*status).into();
+                row.status = status.as_str().into();
                 row.ended_at = Some(record.at);
                 row.ended_index = Some(record.index);
                 row.output = Some(output.clone());
@@ -94,7 +94,7 @@ fn without_start(id: &InstanceId, group: &GroupId, at: Timestamp) -> InstanceRow
         name: String::new(),
         version: String::new(),
         business_key: None,
-        status: status_text(InstanceStatus::Running).into(),
+        status: InstanceStatus::Running.as_str().into(),
         started_at: at,
         started_by: Actor::new(""),
         input: Value::Null,
@@ -103,17 +103,6 @@ fn without_start(id: &InstanceId, group: &GroupId, at: Timestamp) -> InstanceRow
         problem: None,
         ended_index: None,
         site: None,
-    }
-}
-
-/// The values of the `status` column, as serde writes them.
-fn status_text(status: InstanceStatus) -> &'static str {
-    match status {
-        InstanceStatus::Running => "running",
-        InstanceStatus::Suspended => "suspended",
-        InstanceStatus::Completed => "completed",
-        InstanceStatus::Faulted => "faulted",
-        InstanceStatus::Cancelled => "cancelled",
     }
 }
 

@@ -166,7 +166,7 @@ impl Sight {
             let (instance, site) = (state.instance(id)?.clone(), state.building_of_instance(id));
             Some((site, (group.clone(), instance)))
         });
-        let stored = app.history.instance(id.clone()).await.map_err(|error| ApiError::internal(error.to_string()))?;
+        let stored = app.history.instance(id.clone()).await.map_err(ApiError::internal)?;
         let missing =
             || ApiError::not_found(format!("instance `{id}` does not exist; list instances with `spalla instance list --status all`"));
         if running.as_ref().is_some_and(|(_, (group, instance))| self.conceals_instance(&group.state().read(), instance)) {

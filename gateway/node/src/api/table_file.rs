@@ -58,7 +58,7 @@ impl<Row: Send + 'static> Table<Row> {
             }
         };
         let file = tokio::task::spawn_blocking(write).await;
-        let file = file.map_err(|error| ApiError::internal(error.to_string()))?.map_err(ApiError::internal)?;
+        let file = file.map_err(ApiError::internal)?.map_err(ApiError::internal)?;
         let disposition = format!("attachment; filename=\"{name}.{}\"", format.extension());
         Ok(Raw::new(([(header::CONTENT_TYPE, format.content_type().to_owned()), (header::CONTENT_DISPOSITION, disposition)], file)))
     }

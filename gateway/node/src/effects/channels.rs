@@ -13,7 +13,7 @@ use spalla_shared::connector::{
     CallContext, CompiledConnector, Connection, Idempotency, Meaning, Operation, OutgoingRequest, Prepared, SEND,
 };
 use spalla_shared::field::{Field, FieldType, Locale};
-use spalla_shared::outside_text::unmark;
+use spalla_shared::outside_text::as_entered;
 use spalla_shared::problem::Problem;
 use spalla_shared::value::Value;
 use spalla_systems::http::{Exchange, ExchangeError};
@@ -275,7 +275,6 @@ impl Channel {
     fn call(&self, key: &str, address: &str, note: &Note) -> Result<CallContext, Failure> {
         let connector = &self.connector.connector;
         let parameters = self.connection.parameters(connector);
-        let as_entered = |text: &str| unmark(text).unwrap_or_else(|| text.to_owned());
         let limit = |argument: &str, keyword: &str| {
             let limit = self.argument(argument).and_then(|schema| schema.get(keyword)?.as_i64());
             limit.and_then(|limit| usize::try_from(limit).ok()).unwrap_or(usize::MAX)

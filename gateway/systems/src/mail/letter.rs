@@ -9,7 +9,7 @@ use lettre::message::{self, Mailbox, MultiPart, SinglePart};
 use lettre::{Address, Message};
 use serde::{Deserialize, Serialize};
 use spalla_shared::id::{GroupId, InstanceId, WorkItemId};
-use spalla_shared::outside_text::unmark;
+use spalla_shared::outside_text::as_entered;
 use std::sync::Arc;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -95,11 +95,6 @@ impl Letter {
             .with(alternatives, MultiPart::alternative())
             .with(files, MultiPart::mixed()))
     }
-}
-
-/// A letter can be made of texts in the state.
-fn as_entered(text: &str) -> String {
-    unmark(text).unwrap_or_else(|| text.to_owned())
 }
 
 impl Attachment {

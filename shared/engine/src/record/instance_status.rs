@@ -11,3 +11,16 @@ pub enum InstanceStatus {
     Faulted,
     Cancelled,
 }
+
+impl InstanceStatus {
+    /// As serde writes it.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Running => "running",
+            Self::Suspended => "suspended",
+            Self::Completed => "completed",
+            Self::Faulted => "faulted",
+            Self::Cancelled => "cancelled",
+        }
+    }
+}

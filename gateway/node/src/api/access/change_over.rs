@@ -70,7 +70,7 @@ fn has_emergency(app: &App) -> bool {
 async fn work_out(app: &App) -> Result<Option<ChangeOver>, ApiError> {
     let mesh = app.group.state().read().snapshot();
     let change = tokio::task::spawn_blocking(move || ChangeOver::is_due(&mesh).then(|| ChangeOver::of(&mesh))).await;
-    change.map_err(|error| ApiError::internal(error.to_string()))
+    change.map_err(ApiError::internal)
 }
 
 async fn view(app: &App) -> Result<Data<ChangeOverView>, ApiError> {

@@ -44,7 +44,7 @@ pub(crate) async fn read(app: &App, principal: &Principal, id: &CredentialId) ->
         let message = format!("credential `{id}` was revoked, so its token opens nothing");
         return Err(ApiError::new(ErrorCode::Conflict, message));
     }
-    let token = app.authenticator.credential_token(&credential, &app.config.mesh).map_err(|error| ApiError::internal(error.to_string()))?;
+    let token = app.authenticator.credential_token(&credential, &app.config.mesh).map_err(ApiError::internal)?;
     // One record for each: an aggregate would not name the credentials.
     let entry = ClientAuditEntry {
         client: principal.actor.clone(),

@@ -8,7 +8,6 @@ use crate::auth::Principal;
 use crate::auth::safe_link::SafeLink;
 use crate::gravest_emergency::{self, kind_of};
 use crate::ingress::log_offset::offset_between;
-use crate::mode_report::as_entered;
 use spalla_api::access::guidance::{EmergencyKind, Guidance, Reader};
 use spalla_engine::core::permission::Place;
 use spalla_engine::emergencies::people_inside::{Known, person_of_visit};
@@ -16,6 +15,7 @@ use spalla_engine::state::emergency::Emergency;
 use spalla_engine::state::visit::Visit;
 use spalla_engine::visits::hours::Hours;
 use spalla_shared::id::{GroupId, InstanceId, PersonId, SiteId};
+use spalla_shared::outside_text::as_entered;
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 

@@ -6,7 +6,7 @@ use spalla_api::access::muster::{MusterMark, MusterTotals};
 use spalla_api::access::muster_reports::{ListRollCallReports, ReportedPerson, RollCallReport, RollCallSummary, ShowRollCallReport};
 use spalla_api::search_text::folded;
 use spalla_api::{ApiError, Data, Page};
-use spalla_history::{AuditFilter, AuditRow, HistoryError, PAGE_LEN_MAX};
+use spalla_history::{AuditFilter, AuditRow, PAGE_LEN_MAX};
 use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{Actor, GroupId, SiteId};
 use spalla_shared::time::Timestamp;
@@ -26,7 +26,8 @@ async fn list(app: App, ListRollCallReports { site, query }: ListRollCallReports
     let invalid = |_| ApiError::invalid("invalid `after`; use `next` of the previous page");
     let before_seq = query.after.as_deref().map(str::parse::<u64>).transpose().map_err(invalid)?;
     let limit = u32::try_from(pagination::limit(query.limit)).unwrap_or(PAGE_LEN_MAX);
-    let (found, total) = app.history.audit_and_total(AuditFilter { before_seq, limit, ..ends(&app, &site)? }).await.map_err(internal)?;
+    let (found, total) =
+        app.history.audit_and_total(AuditFilter { before_seq, limit, ..ends(&app, &site)? }).await.map_err(ApiError::internal)?;
     let rows = found.rows.iter().map(|end| summary(&app, end)).collect();
     Ok(pagination::page(&app, rows, total, found.next.map(|seq| seq.to_string())))
 }
@@ -34,18 +35,22 @@ async fn list(app: App, ListRollCallReports { site, query }: ListRollCallReports
 async fn show(app: App, ShowRollCallReport { site, number }: ShowRollCallReport) -> Result<Data<RollCallReport>, ApiError> {
     let ends = ends(&app, &site)?;
     let group = GroupId::of_site(&SiteId::new(&*site));
-    let newest =
-        app.history.audit(AuditFilter { before_seq: Some(number.saturating_add(1)), limit: 2, ..ends }).await.map_err(internal)?.rows;
+    let newest = app
+        .history
+        .audit(AuditFilter { before_seq: Some(number.saturating_add(1)), limit: 2, ..ends })
+        .await
+        .map_err(ApiError::internal)?
+        .rows;
     let end = newest.first().filter(|end| end.seq == number);
     let end = end.ok_or_else(|| ApiError::not_found(format!("there is no finished roll call with the number {number}")))?;
     let summary = summary(&app, end);
-    let first = app.history.first_seq_since(group.clone(), summary.started_at.0).await.map_err(internal)?.unwrap_or(number);
+    let first = app.history.first_seq_since(group.clone(), summary.started_at.0).await.map_err(ApiError::internal)?.unwrap_or(number);
     let mut after_seq = Some(first.saturating_sub(1).max(newest.get(1).map_or(0, |previous| previous.seq)));
     let mut marks: BTreeMap<String, Option<AuditRow>> = BTreeMap::new();
     for _ in 0..PAGES_MAX {
         let (group, action) = (Some(group.clone()), Some(AuditAction::MusterMarked.as_str().into()));
         let filter = AuditFilter { group, action, after_seq, before_seq: Some(number), limit: PAGE_LEN_MAX, ..AuditFilter::default() };
-        let page = app.history.audit(filter).await.map_err(internal)?;
+        let page = app.history.audit(filter).await.map_err(ApiError::internal)?;
         for row in page.rows.into_iter().filter(|row| row.fields().get("counts") == Some(&Value::Bool(true))) {
             let person = text(&row, "person").to_owned();
             match text(&row, "state") {
@@ -129,8 +134,4 @@ fn people(app: &App, site: &str, marks: BTreeMap<String, Option<AuditRow>>) -> V
 
 fn text<'a>(row: &'a AuditRow, name: &str) -> &'a str {
     row.fields().get(name).and_then(Value::as_str).unwrap_or_default()
-}
-
-fn internal(error: HistoryError) -> ApiError {
-    ApiError::internal(error.to_string())
 }

@@ -13,7 +13,7 @@ use spalla_api::{ApiError, Page};
 use spalla_engine::State;
 use spalla_engine::core::permission::{Place, Sites};
 use spalla_engine::people::badges::lookup;
-use spalla_history::{AuditFilter, AuditRow, DecisionFilter, HistoryError};
+use spalla_history::{AuditFilter, AuditRow, DecisionFilter};
 use spalla_shared::audit::{AccessData, AuditAction, AuditCategory, EffectData};
 use spalla_shared::id::{DeviceId, GroupId, InstanceId, SiteId};
 use spalla_shared::resource::BadgeKind;
@@ -50,7 +50,7 @@ pub(super) async fn find(app: &App, principal: &Principal, query: &PassageQuery)
     let mut filters = [None, None];
     let oldest = AuditFilter { group: Some(own.clone()), after_seq: Some(0), limit: 1, ..AuditFilter::default() };
     // A gateway that has replaced another one has the earlier decisions only in the trail of the mesh.
-    if let Some(oldest) = app.history.audit(oldest).await.map_err(internal)?.rows.first() {
+    if let Some(oldest) = app.history.audit(oldest).await.map_err(ApiError::internal)?.rows.first() {
         filters[0] = Some((own.clone(), wanted.clone()));
         wanted.without_copies = Some((own, oldest.at));
     }
@@ -61,8 +61,8 @@ pub(super) async fn find(app: &App, principal: &Principal, query: &PassageQuery)
         let (group, decisions, subject) = (Some(group), Some(decisions), query.door.clone());
         let filter = AuditFilter { group, subject, decisions, before_seq, limit: limit as u32, ..AuditFilter::default() };
         let (found, count) = match query.count {
-            Some(false) => (app.history.audit(filter).await.map_err(internal)?, 0),
-            _ => app.history.audit_and_total(filter).await.map_err(internal)?,
+            Some(false) => (app.history.audit(filter).await.map_err(ApiError::internal)?, 0),
+            _ => app.history.audit_and_total(filter).await.map_err(ApiError::internal)?,
         };
         *trail = Trail { rows: found.rows.into(), has_more: found.next.is_some(), before_seq };
         total += count;
@@ -84,7 +84,7 @@ pub(super) async fn find(app: &App, principal: &Principal, query: &PassageQuery)
     }
     let (opened, filters): (Vec<usize>, Vec<AuditFilter>) =
         records.iter().enumerate().filter_map(|(index, record)| Some((index, results_of_opening(record)?))).unzip();
-    for (index, results) in opened.into_iter().zip(app.history.audit_each(filters).await.map_err(internal)?) {
+    for (index, results) in opened.into_iter().zip(app.history.audit_each(filters).await.map_err(ApiError::internal)?) {
         let decision = &records[index];
         rows[index].opening_problem = results.iter().find_map(|result| problem_of_entry(result.fields(), &decision.group, decision.index));
     }
@@ -191,7 +191,7 @@ async fn describe_opening_by_hand(app: &App, note: &AuditRow, passage: &mut Pass
     passage.opened_for = Some(opening.reason.to_owned());
     passage.opening_problem = (!opening.is_confirmed).then(|| "unknown-outcome".to_owned());
     let id = InstanceId::new(note.actor.as_str().trim_start_matches("flow:"));
-    let instance = app.history.instance(id).await.map_err(internal)?;
+    let instance = app.history.instance(id).await.map_err(ApiError::internal)?;
     let by = instance.as_ref().map(|instance| instance.started_by.as_str());
     let person = by.and_then(|by| by.strip_prefix("user:").or_else(|| by.starts_with("cloud:").then_some(by)));
     passage.person = person.map(|person| titles::person(&app.group.state().read(), person));
@@ -226,10 +226,6 @@ fn number(app: &App, mesh: &State, record: &AuditRow) -> Option<String> {
     let listed = lookup::listing(mesh, id).flat_map(|person| &person.cards).find(|card| BadgeKind::Card.id_of(card).as_deref() == Some(id));
     let known = listed.or_else(|| mesh.declared_badge(id)?.number());
     known.map(ToString::to_string).or_else(|| app.devices.cards.number_of(id))
-}
-
-fn internal(error: HistoryError) -> ApiError {
-    ApiError::internal(error.to_string())
 }
 
 #[cfg(test)]

@@ -32,7 +32,7 @@ pub fn routes() -> Routes {
 
 async fn read_door_sheet(_: App, ReadDoorSheet { body: File(bytes) }: ReadDoorSheet) -> Result<Data<Sheet>, ApiError> {
     let read = move || lists::read_upload(bytes, &DOOR_COLUMNS, ListOptions::default(), (DOORS_MAX, TEXT_LEN_MAX));
-    Ok(Data { data: tokio::task::spawn_blocking(read).await.map_err(|error| ApiError::internal(error.to_string()))?? })
+    Ok(Data { data: tokio::task::spawn_blocking(read).await.map_err(ApiError::internal)?? })
 }
 
 async fn read_holiday_list(app: App, ReadHolidayList { query, body: File(bytes) }: ReadHolidayList) -> Result<Data<HolidayList>, ApiError> {
@@ -46,7 +46,7 @@ async fn read_holiday_list(app: App, ReadHolidayList { query, body: File(bytes) 
     };
     let today = jiff::Timestamp::from_millisecond(app.group.time_of_day().now.millis()).unwrap_or_default().to_zoned(zone);
     let read = tokio::task::spawn_blocking(move || holidays(bytes, &today)).await;
-    Ok(Data { data: read.map_err(|error| ApiError::internal(error.to_string()))?? })
+    Ok(Data { data: read.map_err(ApiError::internal)?? })
 }
 
 fn holidays(bytes: Bytes, today: &Zoned) -> Result<HolidayList, ApiError> {

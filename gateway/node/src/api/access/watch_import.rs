@@ -38,7 +38,7 @@ async fn import(app: App, principal: Principal, ImportWatchList { query, body }:
         let now = group.now();
         plan(&group.state().read(), body.0, &query, &principal.actor, now)
     });
-    let (mut data, entries) = planned.await.map_err(|error| ApiError::internal(error.to_string()))??;
+    let (mut data, entries) = planned.await.map_err(ApiError::internal)??;
     if !is_dry_run && data.problems.is_empty() && !data.needs_choice {
         store(&app, entries.into_iter().map(|entry| (new_id(), entry)).collect()).await?;
         data.is_stored = true;

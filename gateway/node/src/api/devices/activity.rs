@@ -50,7 +50,7 @@ async fn events(
         for subject in [id.to_string(), format!("/sites/{site}/devices/{name}")] {
             let filter =
                 AuditFilter { group: Some(group.clone()), subject: Some(subject), until, limit: RECORDS_MAX, ..AuditFilter::default() };
-            records.extend(app.history.audit(filter).await.map_err(|error| ApiError::internal(error.to_string()))?.rows);
+            records.extend(app.history.audit(filter).await.map_err(ApiError::internal)?.rows);
         }
     }
     // Stable, so the records of one millisecond keep their order.

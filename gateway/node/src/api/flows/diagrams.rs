@@ -61,13 +61,12 @@ async fn timeline(
 
 /// The flow of an instance, and the instance with its trace. The arguments of calls are only for those who see its data.
 async fn instance_with_trace(app: &App, principal: &Principal, id: InstanceId) -> Result<(FlowKey, InstanceDetails), ApiError> {
-    let internal = |error: spalla_history::HistoryError| ApiError::internal(error.to_string());
     let seen = Sight::of(app, principal).instance(app, &id).await?;
     let (key, details) = instances::details(&seen)?;
     let mut entries = Vec::new();
     let mut after = None;
     for _ in 0..PAGES_MAX {
-        let page = app.history.trace(id.clone(), after, spalla_history::PAGE_LEN_MAX).await.map_err(internal)?;
+        let page = app.history.trace(id.clone(), after, spalla_history::PAGE_LEN_MAX).await.map_err(ApiError::internal)?;
         entries.extend(page.rows.iter().filter(|row| seen.sees_data || row.what != "called").map(trace_entry));
         after = page.next;
         if after.is_none() {
@@ -88,7 +87,7 @@ async fn render(app: &App, key: &FlowKey, progress: Option<Progress>) -> Result<
     let plan = find_plan(app, key)?;
     // Rendering a large flow takes long and must not block other requests.
     let rendered = tokio::task::spawn_blocking(move || diagram::svg(&plan, progress.as_ref())).await;
-    let svg = rendered.map_err(|error| ApiError::internal(error.to_string()))?;
+    let svg = rendered.map_err(ApiError::internal)?;
     let headers = [
         (header::CONTENT_TYPE, "image/svg+xml"),
         (header::CONTENT_SECURITY_POLICY, "default-src 'none'; style-src 'unsafe-inline'"),

@@ -45,7 +45,7 @@ async fn page(app: App, principal: Principal, ShowTrace { id, query }: ShowTrace
     require_data(&app, &principal, &id).await?;
     let after = query.after.as_deref().map(parse_seq).transpose()?;
     let limit = query.limit.unwrap_or(ENTRIES_MAX).min(ENTRIES_MAX);
-    let page = app.history.trace(id, after, limit).await.map_err(internal)?;
+    let page = app.history.trace(id, after, limit).await.map_err(ApiError::internal)?;
     let next = page.next.map(|(index, ordinal)| format!("{index}.{ordinal}"));
     Ok(TracePage { data: page.rows.iter().map(trace_entry).collect(), next, freshness: app.group.state_freshness() })
 }
@@ -129,10 +129,6 @@ async fn require_data(app: &App, principal: &Principal, id: &InstanceId) -> Resu
         principal.require(app, Verb::Flows, &Place::of(seen.site.as_ref()))?;
     }
     Ok(seen)
-}
-
-fn internal(error: spalla_history::HistoryError) -> ApiError {
-    ApiError::internal(error.to_string())
 }
 
 fn parse_seq(text: &str) -> Result<(u64, u32), ApiError> {

@@ -108,8 +108,7 @@ async fn list(app: App, principal: Principal, ListInstances { query }: ListInsta
             limit: u32::try_from(limit).unwrap_or(u32::MAX),
             ..InstanceFilter::default()
         };
-        let internal = |error: spalla_history::HistoryError| ApiError::internal(error.to_string());
-        let (stored, stored_total) = app.history.instances_and_total(filter).await.map_err(internal)?;
+        let (stored, stored_total) = app.history.instances_and_total(filter).await.map_err(ApiError::internal)?;
         total += stored_total;
         has_more = stored.next.is_some();
         // An instance that has just ended may still be in the state that was read above.
@@ -171,7 +170,7 @@ async fn show(app: App, principal: Principal, ShowInstance { id }: ShowInstance)
     add_names(&app, &principal, std::slice::from_mut(&mut data.instance));
     add_milestones(&app, std::slice::from_mut(&mut data.instance));
     if seen.sees_data {
-        let trace = app.history.trace(id, None, TRACE_LEN_MAX).await.map_err(|error| ApiError::internal(error.to_string()))?;
+        let trace = app.history.trace(id, None, TRACE_LEN_MAX).await.map_err(ApiError::internal)?;
         (data.trace, data.trace_cut) = (Some(trace.rows.iter().map(trace_entry).collect()), trace.next.is_some());
     }
     Ok(Read { data, freshness: seen.running.as_ref().map_or(&app.group, |(group, _)| group).state_freshness() })
@@ -250,13 +249,7 @@ async fn operate(app: App, principal: Principal, request: OperateInstance) -> Re
 }
 
 fn running_row(group: &GroupId, instance: &Instance) -> InstanceItem {
-    let status = match instance.status {
-        InstanceStatus::Running => "running",
-        InstanceStatus::Suspended => "suspended",
-        InstanceStatus::Completed => "completed",
-        InstanceStatus::Faulted => "faulted",
-        InstanceStatus::Cancelled => "cancelled",
-    };
+    let status = instance.status.as_str();
     let positions = instance.positions().into_iter().map(|position| InstancePosition {
         reference: position.reference.to_string(),
         name: position.name.to_string(),

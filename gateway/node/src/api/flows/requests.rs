@@ -101,7 +101,7 @@ async fn list(app: App, principal: Principal, ListRequests { query }: ListReques
         limit: query.limit.unwrap_or(PAGE_LEN_MAX).clamp(1, PAGE_LEN_MAX),
         ..InstanceFilter::default()
     };
-    let (stored, sight) = (app.history.instances(filter).await.map_err(internal)?, Sight::of(&app, &principal));
+    let (stored, sight) = (app.history.instances(filter).await.map_err(ApiError::internal)?, Sight::of(&app, &principal));
     let mut rows = Vec::new();
     for instance in &stored.rows {
         rows.push(row(&app, &principal, &sight, instance).await?.ok_or_else(|| missing(&instance.id))?);
@@ -111,7 +111,7 @@ async fn list(app: App, principal: Principal, ListRequests { query }: ListReques
 }
 
 async fn show(app: App, principal: Principal, ShowMilestones { id }: ShowMilestones) -> Result<Read<RequestRow>, ApiError> {
-    let stored = app.history.instance(id.clone()).await.map_err(internal)?.ok_or_else(|| missing(&id))?;
+    let stored = app.history.instance(id.clone()).await.map_err(ApiError::internal)?.ok_or_else(|| missing(&id))?;
     let found = row(&app, &principal, &Sight::of(&app, &principal), &stored).await?;
     Ok(app.read(found.ok_or_else(|| missing(&id))?))
 }
@@ -211,7 +211,7 @@ async fn row(app: &App, principal: &Principal, sight: &Sight, stored: &InstanceR
 async fn whole_trace(app: &App, id: &InstanceId) -> Result<Vec<TaskRow>, ApiError> {
     let (mut lines, mut after) = (Vec::new(), None);
     for _ in 0..TRACE_PAGES_MAX {
-        let page = app.history.trace(id.clone(), after, spalla_history::PAGE_LEN_MAX).await.map_err(internal)?;
+        let page = app.history.trace(id.clone(), after, spalla_history::PAGE_LEN_MAX).await.map_err(ApiError::internal)?;
         lines.extend(page.rows);
         after = page.next;
         if after.is_none() {
@@ -249,8 +249,4 @@ fn facts(mesh: &State, document: &Value, input: &Value) -> Vec<RequestFact> {
 
 fn missing(id: &InstanceId) -> ApiError {
     ApiError::not_found(format!("instance `{id}` does not exist; list instances with `spalla instance list --status all`"))
-}
-
-fn internal(error: spalla_history::HistoryError) -> ApiError {
-    ApiError::internal(error.to_string())
 }

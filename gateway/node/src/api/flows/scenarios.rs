@@ -163,7 +163,7 @@ async fn simulate<T: Send + 'static>(
         drop(permit);
         let _ = result_tx.send(played);
     });
-    started.map_err(|error| ApiError::internal(error.to_string()))?;
+    started.map_err(ApiError::internal)?;
     let played = result.await.map_err(|_| ApiError::internal("the scenario ended unexpectedly; see the log of the gateway"))?;
     Ok(Data { data: played.map_err(ApiError::invalid)? })
 }

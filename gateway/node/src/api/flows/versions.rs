@@ -112,7 +112,7 @@ async fn check(app: App, principal: Principal, CheckFlow { query, body: Yaml(tex
     };
     // A large flow takes long and must not block other requests.
     let checked = tokio::task::spawn_blocking(check).await;
-    checked.map(|data| Data { data }).map_err(|error| ApiError::internal(error.to_string()))
+    checked.map(|data| Data { data }).map_err(ApiError::internal)
 }
 
 fn task_lines(text: &str, plan: &Plan) -> BTreeMap<String, u32> {

@@ -334,7 +334,7 @@ pub(super) async fn require_known(app: &App, id: &WorkItemId, may_name: impl Fn(
 pub(super) async fn last_record(app: &App, id: &WorkItemId) -> Result<Option<spalla_history::AuditRow>, ApiError> {
     for group in app.local_groups() {
         let filter = AuditFilter { group: Some(group.id().clone()), subject: Some(id.to_string()), limit: 1, ..AuditFilter::default() };
-        let page = app.history.audit(filter).await.map_err(|error| ApiError::internal(error.to_string()))?;
+        let page = app.history.audit(filter).await.map_err(ApiError::internal)?;
         if let Some(record) = page.rows.into_iter().next() {
             return Ok(Some(record));
         }

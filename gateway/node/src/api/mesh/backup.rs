@@ -41,12 +41,11 @@ async fn download(app: App, _: DownloadBackup) -> Result<Raw, ApiError> {
     let created = backup::create(&app.config, &mesh, &app.history_file, &permit).await;
     let (folder, path) = created.map_err(|error| match error {
         BackupError::NoSpace { .. } => ApiError::new(ErrorCode::NoSpace, error.to_string()),
-        other => ApiError::internal(other.to_string()),
+        other => ApiError::internal(other),
     })?;
     drop(mesh);
-    let failed = |error: std::io::Error| ApiError::internal(error.to_string());
-    let file = tokio::fs::File::open(&path).await.map_err(failed)?;
-    let len = file.metadata().await.map_err(failed)?.len();
+    let file = tokio::fs::File::open(&path).await.map_err(ApiError::internal)?;
+    let len = file.metadata().await.map_err(ApiError::internal)?.len();
     // The temporary folder is deleted when the stream ends or the client disconnects.
     let chunks = futures::stream::try_unfold((file, folder, permit), |(mut file, folder, permit)| async move {
         let mut chunk = vec![0; CHUNK_LEN];

@@ -162,6 +162,6 @@ async fn digest(app: App, ShowStateDigest { query }: ShowStateDigest) -> Result<
             audit_head: state.audit_chain().head.to_string(),
         }
     });
-    let data = digest.await.map_err(|error| ApiError::internal(error.to_string()))?;
+    let data = digest.await.map_err(ApiError::internal)?;
     Ok(Read { data, freshness: group.state_freshness() })
 }

@@ -42,6 +42,6 @@ async fn promote(app: App, principal: Principal, PromoteGateway { body }: Promot
     let request = RecoveryRequest { reason: body.reason, by: principal.actor };
     let recovery = request.check().and_then(|()| request.commands(&app.config)).map_err(|error| ApiError::invalid(error.to_string()))?;
     // In a task of its own, so that a caller who disconnects does not leave it half done.
-    let promotion = tokio::spawn(app.members.clone().promote(recovery)).await.map_err(|error| ApiError::internal(error.to_string()))??;
+    let promotion = tokio::spawn(app.members.clone().promote(recovery)).await.map_err(ApiError::internal)??;
     Ok(app.read(promotion))
 }

@@ -26,7 +26,7 @@ async fn read(_: App, ReadPeopleSheet { query, body: File(bytes) }: ReadPeopleSh
         )
     })
     .await;
-    let mut sheet = read.map_err(|error| ApiError::internal(error.to_string()))?.map_err(ApiError::invalid)?;
+    let mut sheet = read.map_err(ApiError::internal)?.map_err(ApiError::invalid)?;
     // Each cell also costs its quotes and a comma.
     let text_len: usize = sheet.rows.iter().flat_map(|row| &row.cells).map(|cell| cell.len() + 3).sum();
     if sheet.rows.len() > SHEET_ROWS_MAX || sheet.columns.len() > COLUMNS_MAX || text_len > SHEET_TEXT_LEN_MAX {

@@ -66,7 +66,7 @@ async fn export(
         let running: Vec<_> = running.into_iter().map(|(id, flow)| PersonalInstance { id, flow }).collect();
         history.find_person(&identity, RECORDS_MAX).map(|records| (visits, passes, work_items, running, records))
     });
-    let (visits, passes, work_items, running, records) = found.await?.map_err(|error| ApiError::internal(error.to_string()))?;
+    let (visits, passes, work_items, running, records) = found.await?.map_err(ApiError::internal)?;
     let visits = whole::read(&app, &Vec::from_iter(visits)).await;
     let sites_elsewhere = app.sites_elsewhere(|_| true);
     let is_complete = records.len() < RECORDS_MAX && sites_elsewhere.is_empty() && !visits.iter().any(|found| found.lacks_details);
@@ -158,7 +158,7 @@ async fn with_groups<T: Send + 'static>(app: &App, read: impl FnOnce(Groups) -> 
         let mesh = mesh.state().read().snapshot();
         read(Groups { mesh: &mesh, sites: &sites })
     });
-    found.await.map_err(|error| ApiError::internal(error.to_string()))
+    found.await.map_err(ApiError::internal)
 }
 
 fn preview_of(app: &App, plan: &Plan) -> ErasurePreview {

@@ -100,7 +100,7 @@ async fn show(app: App, principal: Principal, ShowActivityReport { query }: Show
     let earlier = if early_end.is_none() { app.report_cache.take(&selection) } else { None };
     let empty = Tally { without_trail, ..Tally::new(from, until, zone.clone(), sites) };
     let counted = app.history.fold_period(records, READ.as_slice(), earlier, empty, Tally::add).await;
-    let (mark, tally) = counted.map_err(|error| ApiError::internal(error.to_string()))?;
+    let (mark, tally) = counted.map_err(ApiError::internal)?;
     let mesh = app.group.state().read();
     let viewed = principal.sites(&mesh, Verb::View);
     let has_several = tally.buildings.len() > 1;
@@ -134,7 +134,7 @@ async fn show(app: App, principal: Principal, ShowActivityReport { query }: Show
 async fn find_newest_deleted(app: &App, sites: &BTreeSet<String>) -> Result<Option<Timestamp>, ApiError> {
     let mut newest = None;
     for group in sites.iter().map(|site| GroupId::of_site(&SiteId::new(site))).chain([GroupId::mesh()]) {
-        let deleted = app.history.deleted(group).await.map_err(|error| ApiError::internal(error.to_string()))?.audit;
+        let deleted = app.history.deleted(group).await.map_err(ApiError::internal)?.audit;
         newest = newest.max((deleted.to > 0).then_some(deleted.at));
     }
     Ok(newest)

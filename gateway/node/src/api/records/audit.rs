@@ -15,7 +15,7 @@ use spalla_api::records::audit::{
 use spalla_api::{ApiError, Page, Read, TERMS_MAX, TEXTS_MAX};
 use spalla_engine::core::permission::Place;
 use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
-use spalla_history::{AuditFilter, AuditRow, CheckStatus, Checkpoint, HistoryError, Verification, is_archived};
+use spalla_history::{AuditFilter, AuditRow, CheckStatus, Checkpoint, Verification, is_archived};
 use spalla_shared::id::{GroupId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
@@ -38,11 +38,11 @@ async fn search(app: App, principal: Principal, SearchAudit { query }: SearchAud
         record_export(&app, &principal, &filter).await?;
     }
     let (mut found, total) = if query.brief {
-        let found = app.history.audit(filter).await.map_err(internal)?;
+        let found = app.history.audit(filter).await.map_err(ApiError::internal)?;
         let total = found.rows.len();
         (found, total)
     } else {
-        app.history.audit_and_total(filter).await.map_err(internal)?
+        app.history.audit_and_total(filter).await.map_err(ApiError::internal)?
     };
     if !is_newest_first && after_seq.is_none() {
         found.rows.reverse();
@@ -55,7 +55,7 @@ async fn search(app: App, principal: Principal, SearchAudit { query }: SearchAud
     let mut records: Vec<AuditRecord> = records.collect();
     if query.names {
         names::add_to(&app, &principal, &mut records);
-        cases::add_to(&app, &principal, &mut records).await.map_err(internal)?;
+        cases::add_to(&app, &principal, &mut records).await.map_err(ApiError::internal)?;
     }
     Ok(pagination::page(&app, records, total, found.next.map(|seq| seq.to_string())))
 }
@@ -134,11 +134,11 @@ async fn export(app: App, principal: Principal, ExportAudit { query }: ExportAud
     let format = Format::parse(format).ok_or_else(|| ApiError::invalid(format!("invalid `format` `{format}`; use csv, json or xlsx")))?;
     let filter = filter_of(&app, &principal, &query)?;
     let newest = AuditFilter { group: filter.group.clone(), limit: 1, ..AuditFilter::default() };
-    let head = app.history.audit(newest).await.map_err(internal)?.rows.into_iter().next();
+    let head = app.history.audit(newest).await.map_err(ApiError::internal)?.rows.into_iter().next();
     let head = head.ok_or_else(|| ApiError::not_found("the audit trail is empty"))?;
     let filter = AuditFilter { before_seq: Some(head.seq + 1), after_seq: query.after, ..filter };
     if format == Format::Xlsx {
-        let total = app.history.audit_count(filter.clone()).await.map_err(internal)?;
+        let total = app.history.audit_count(filter.clone()).await.map_err(ApiError::internal)?;
         if total > audit_file::XLSX_ROWS_MAX {
             let message = format!(
                 "more than {} records match, too many for a spreadsheet; use csv, or choose a shorter period",
@@ -192,13 +192,13 @@ pub(crate) async fn record_access(app: &App, principal: &Principal, action: Clie
 async fn verify(app: App, principal: Principal, VerifyAudit { query }: VerifyAudit) -> Result<Read<AuditVerification>, ApiError> {
     principal.require(&app, Verb::Audit, &place_of(group_id(&query)?.as_ref().map(GroupId::as_str)))?;
     let group = app.requested_group(&query)?;
-    let found = app.history.verify(group.id().clone()).await.map_err(internal)?;
+    let found = app.history.verify(group.id().clone()).await.map_err(ApiError::internal)?;
     let mut data = verification(&app, group.id(), found);
     // Whoever may read the trail of the mesh may read all.
     if query.is_empty() {
         for site in app.loaded_sites() {
             let trail = GroupId::of_site(&site);
-            let found = app.history.verify(trail.clone()).await.map_err(internal)?;
+            let found = app.history.verify(trail.clone()).await.map_err(ApiError::internal)?;
             data = data.and(verification(&app, &trail, found));
         }
         if let AuditVerification::Verified { without_sites, .. } = &mut data {
@@ -238,8 +238,4 @@ fn verification(app: &App, group: &GroupId, found: Verification) -> AuditVerific
 
 pub(super) fn audit_checkpoint(Checkpoint { seq, hash, at, unexported_to, signature }: Checkpoint) -> AuditCheckpoint {
     AuditCheckpoint { seq, hash, at, unexported_to, signature }
-}
-
-fn internal(error: HistoryError) -> ApiError {
-    ApiError::internal(error.to_string())
 }

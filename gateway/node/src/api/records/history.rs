@@ -11,7 +11,7 @@ use spalla_api::{ApiError, ErrorCode, Read};
 use spalla_engine::ClientAuditAction;
 use spalla_engine::core::permission::Place;
 use spalla_history::disk::disk_space;
-use spalla_history::{AuditFilter, HistoryError, Kind, Order, export_text};
+use spalla_history::{AuditFilter, Kind, Order, export_text};
 use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
@@ -25,7 +25,7 @@ pub fn routes() -> Routes {
 }
 
 async fn status(app: App, _: ShowHistory) -> Result<Read<HistoryUsage>, ApiError> {
-    let status = app.history.status(app.config.history.clone()).await.map_err(internal)?;
+    let status = app.history.status(app.config.history.clone()).await.map_err(ApiError::internal)?;
     let kinds = status.kinds.into_iter().map(|stored| HistoryOfKind {
         kind: stored.kind.as_str().into(),
         size: stored.size,
@@ -69,7 +69,7 @@ async fn prune(app: App, principal: Principal, PruneHistory { body: request }: P
     }
     let history = app.history_file.clone();
     let pruned = tokio::task::spawn_blocking(move || history.prune(order, PRUNE_TIME_MAX)).await;
-    let (deleted, is_complete) = pruned.map_err(|error| ApiError::internal(error.to_string()))?.map_err(internal)?;
+    let (deleted, is_complete) = pruned.map_err(ApiError::internal)?.map_err(ApiError::internal)?;
     Ok(app.read(HistoryPruned { deleted, complete: is_complete }))
 }
 
@@ -78,7 +78,7 @@ async fn archived(app: App, principal: Principal, ConfirmArchive { body }: Confi
     let ArchivedTrail { group, seq, hash } = body;
     let filter =
         AuditFilter { group: Some(GroupId::new(&*group)), before_seq: Some(seq.saturating_add(1)), limit: 1, ..AuditFilter::default() };
-    let found = app.history.audit(filter).await.map_err(internal)?.rows.into_iter().next();
+    let found = app.history.audit(filter).await.map_err(ApiError::internal)?.rows.into_iter().next();
     if found.is_none_or(|record| record.seq != seq || record.hash != hash) {
         let message =
             format!("audit record {seq} of group `{group}` has another hash at this gateway, or does not exist; export the trail again");
@@ -86,8 +86,4 @@ async fn archived(app: App, principal: Principal, ConfirmArchive { body }: Confi
     }
     record_access(&app, &principal, ClientAuditAction::AuditArchived, export_text(&group, seq, &hash)).await?;
     Ok(app.read(ArchiveConfirmed { group, archived_to: seq }))
-}
-
-fn internal(error: HistoryError) -> ApiError {
-    ApiError::internal(error.to_string())
 }

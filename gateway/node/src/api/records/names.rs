@@ -23,7 +23,7 @@ async fn list(app: App, principal: Principal, ListAuditNames { query }: ListAudi
     let search = Search::new(&query.search.unwrap_or_default());
     let of_search = app.clone();
     let found = tokio::task::spawn_blocking(move || select(&of_search, &principal, None, |_, name| search.finds(name)));
-    let found = found.await.map_err(|error| ApiError::internal(error.to_string()))?;
+    let found = found.await.map_err(ApiError::internal)?;
     let total = found.len();
     let (names, next) = pagination::cut(found, query.after.as_deref(), pagination::limit(query.limit))?;
     Ok(pagination::page(&app, names, total, next))

@@ -114,7 +114,7 @@ async fn find(app: &App, id: &str) -> Result<Option<(Found, Option<GroupRef>)>, 
             return Ok(Some((Found::open(&state, &id, entry), Some(group))));
         }
     }
-    let closed = app.history.closed_entry(id.clone()).await.map_err(selection::internal)?;
+    let closed = app.history.closed_entry(id.clone()).await.map_err(ApiError::internal)?;
     Ok(closed.map(|entry| (Found::closed((id, entry)), None)))
 }
 

@@ -40,7 +40,7 @@ async fn show(app: App, principal: Principal, ShowEntryFigures { name, query }: 
             count.add(entry);
         }
     };
-    let count = app.history.fold_closed_entries(filter, count, add_closed).await.map_err(selection::internal)?;
+    let count = app.history.fold_closed_entries(filter, count, add_closed).await.map_err(ApiError::internal)?;
     Ok(Read { data: count.finish(list::stages(&seen), without_sites), freshness: app.group.state_freshness() })
 }
 

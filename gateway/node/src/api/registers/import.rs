@@ -39,7 +39,7 @@ async fn import(app: App, principal: Principal, ImportEntries { name, query, bod
     let of_reader = fields.clone();
     let options = query.clone();
     let sheet = tokio::task::spawn_blocking(move || read(body.0, &of_reader, &options, rows_max)).await;
-    let sheet = sheet.map_err(|error| ApiError::internal(error.to_string()))??;
+    let sheet = sheet.map_err(ApiError::internal)??;
 
     let columns: Vec<Option<&Field>> =
         sheet.columns.iter().map(|column| fields.get(column.field.as_ref()?.parse::<usize>().ok()?)).collect();

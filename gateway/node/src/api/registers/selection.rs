@@ -6,7 +6,7 @@ use spalla_api::ApiError;
 use spalla_api::registers::entries::EntryQuery;
 use spalla_engine::registers::queries::search_forms;
 use spalla_engine::state::register::RegisterEntry;
-use spalla_history::{EntryFilter, HistoryError};
+use spalla_history::EntryFilter;
 use spalla_shared::id::{InstanceId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::time_zone::WallTime;
@@ -42,10 +42,6 @@ impl Found {
 
 pub fn now(app: &App) -> Timestamp {
     app.group.time_of_day().now
-}
-
-pub fn internal(error: HistoryError) -> ApiError {
-    ApiError::internal(error.to_string())
 }
 
 /// The first moment of a day, in no time zone.
@@ -147,7 +143,7 @@ impl Selection {
         let mut page: Vec<Found> =
             selected.filter(|found| before.as_ref().is_none_or(|(at, id)| found.position() < (*at, id))).cloned().collect();
         if self.stage.is_none() && matches!(self.state.as_str(), "closed" | "all" | "late") {
-            let (closed, count) = app.history.closed_entries(self.filter.clone(), before, limit).await.map_err(internal)?;
+            let (closed, count) = app.history.closed_entries(self.filter.clone(), before, limit).await.map_err(ApiError::internal)?;
             // One that was closed after the state was read is in both.
             let open_count = page.len();
             page.retain(|found| closed.iter().all(|(id, _)| *id != found.id));

@@ -112,7 +112,7 @@ fn newer_sub_flows(state: &spalla_engine::State, item: &Item) -> Vec<Resource> {
 /// The first use of the library parses its files, which must block neither other requests nor the state.
 async fn parsed(items: Vec<&'static Item>) -> Result<Vec<&'static Item>, ApiError> {
     let parse = move || items.into_iter().filter(|item| item.resource().is_some()).collect();
-    tokio::task::spawn_blocking(parse).await.map_err(|error| ApiError::internal(error.to_string()))
+    tokio::task::spawn_blocking(parse).await.map_err(ApiError::internal)
 }
 
 fn find(name: &str) -> Result<(&'static Item, &'static Resource), ApiError> {

@@ -30,7 +30,7 @@ pub fn routes() -> Routes {
 
 async fn list(app: App, ListPolicies { query }: ListPolicies) -> Result<Page<PolicyRow>, ApiError> {
     let since = Timestamp(app.group.time_of_day().now.millis() - COUNTED_DAYS * DAY_MS);
-    let decisions = app.history.policy_decisions(since).await.map_err(internal)?;
+    let decisions = app.history.policy_decisions(since).await.map_err(ApiError::internal)?;
     let count = |name: &str, decision: &str| {
         decisions.iter().find(|(policy, known, _)| policy == name && known == decision).map_or(0, |(_, _, count)| *count)
     };
@@ -66,7 +66,7 @@ async fn show(app: App, principal: Principal, ShowPolicy { name }: ShowPolicy) -
                 limit: DECISIONS_MAX,
                 ..Default::default()
             };
-            let rows = app.history.audit(filter).await.map_err(internal)?.rows;
+            let rows = app.history.audit(filter).await.map_err(ApiError::internal)?.rows;
             decisions.extend(rows.into_iter().map(|row| PolicyDecision {
                 data: json!(row.fields()),
                 at: row.at.into(),
@@ -97,7 +97,7 @@ async fn test(app: App, TestPolicies { query, body: Yaml(text) }: TestPolicies) 
     let findings = policy_impact::findings(&app.group.state().read(), &resources);
     let states = app.local_groups().iter().map(|group| group.state().read().snapshot()).collect();
     let since = Timestamp(app.group.time_of_day().now.millis() - i64::from(days) * DAY_MS);
-    let replay = app.history.replay_policies(states, policies, since).await.map_err(internal)?;
+    let replay = app.history.replay_policies(states, policies, since).await.map_err(ApiError::internal)?;
     let results = replay.results.into_iter().map(|(name, result)| (name.to_string(), test_result(result))).collect();
     Ok(app.read(PolicyTest { results, records: replay.records, stopped_at: replay.stopped_at, findings, since: since.into() }))
 }
@@ -105,8 +105,4 @@ async fn test(app: App, TestPolicies { query, body: Yaml(text) }: TestPolicies) 
 fn test_result(ReplayResult { checked, denied, examples }: ReplayResult) -> PolicyTestResult {
     let denial = |DeniedAction { at, action, instance, flow, reason }| PolicyDenial { at, action, instance, flow, reason };
     PolicyTestResult { checked, denied, examples: examples.into_iter().map(denial).collect() }
-}
-
-fn internal(error: spalla_history::HistoryError) -> ApiError {
-    ApiError::internal(error.to_string())
 }

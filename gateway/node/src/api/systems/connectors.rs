@@ -14,7 +14,7 @@ pub fn routes() -> Routes {
 async fn list(app: App, ListConnectors { query }: ListConnectors) -> Result<Page<ConnectorRow>, ApiError> {
     // The first use of the library parses its files.
     let rows = || spalla_library::connectors().map(|connector| (connector.name.to_string(), ConnectorRow::from(connector))).collect();
-    let rows: Vec<_> = tokio::task::spawn_blocking(rows).await.map_err(|error| ApiError::internal(error.to_string()))?;
+    let rows: Vec<_> = tokio::task::spawn_blocking(rows).await.map_err(ApiError::internal)?;
     pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
 }
 

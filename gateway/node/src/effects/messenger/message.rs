@@ -9,7 +9,7 @@ use spalla_engine::state::muster::NotReached;
 use spalla_engine::state::reach::Reach;
 use spalla_engine::state::visit::Visit;
 use spalla_shared::id::PersonId;
-use spalla_shared::outside_text::unmark;
+use spalla_shared::outside_text::as_entered;
 use spalla_systems::mail::{Letter, address_of};
 use std::sync::Arc;
 
@@ -57,7 +57,6 @@ impl Recipient {
 
     /// Somebody who is known only by what a visitor or a flow has entered.
     pub fn outsider(name: &str, email: Option<&str>, phone: Option<&str>) -> Self {
-        let as_entered = |text: &str| unmark(text).unwrap_or_else(|| text.to_owned());
         Self {
             person: name.into(),
             address: email.and_then(|email| as_entered(email).parse().ok()).ok_or(NotReached::NoAddress),

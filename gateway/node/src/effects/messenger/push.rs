@@ -10,7 +10,7 @@ use spalla_consensus::GroupRef;
 use spalla_engine::Command;
 use spalla_engine::command::{IdentityCommand, ReachChange};
 use spalla_shared::id::{Actor, PersonId};
-use spalla_shared::outside_text::unmark;
+use spalla_shared::outside_text::as_entered;
 use spalla_systems::web_push::{PAYLOAD_LEN_MAX, PushClient, PushError, PushKeys, PushMessage};
 use std::sync::Arc;
 use std::time::Duration;
@@ -135,7 +135,6 @@ async fn remove_devices(mesh: GroupRef, gone: Vec<(PersonId, Vec<Arc<str>>)>) {
 
 /// What `elements/push-worker.js` shows. The text is cut to the room that the links leave.
 fn payload(note: &Note, key: &str) -> String {
-    let as_entered = |text: &str| unmark(text).unwrap_or_else(|| text.to_owned());
     let title: String = as_entered(&note.title).chars().take(TITLE_LEN_MAX).collect();
     // Two of three answers would look like all.
     let answers = if note.answers.len() <= ANSWERS_MAX { &note.answers[..] } else { &[] };

@@ -42,7 +42,7 @@ pub fn unreached_tasks(plan: &Plan, reached: &BTreeSet<Arc<str>>) -> Vec<Arc<str
 }
 
 fn describe_end(status: InstanceStatus, problem: Option<&Value>) -> String {
-    let status = crate::flow_test::scenario::status_name(status);
+    let status = status.as_str();
     problem.map_or_else(|| status.to_owned(), |problem| format!("{status}: {}", describe_problem(problem)))
 }
 

@@ -1,6 +1,5 @@
 //! Compares the expected values of a scenario with the actual ones.
 
-use super::view::status_name;
 use crate::State;
 use crate::flow_test::environment::Environment;
 use crate::flow_test::function_call::FunctionCall;
@@ -88,8 +87,8 @@ pub(in crate::flow_test) fn status(world: &World, id: Option<&InstanceId>) -> &'
     let Some(id) = id else { return "none" };
     match (world.instance(id), world.result(id)) {
         (Some(instance), _) if instance.incident.is_some() => "incident",
-        (Some(instance), _) => status_name(instance.status),
-        (None, Some(result)) => status_name(result.status),
+        (Some(instance), _) => instance.status.as_str(),
+        (None, Some(result)) => result.status.as_str(),
         (None, None) => "none",
     }
 }

@@ -13,4 +13,4 @@ pub use expectations::Mismatch;
 pub(in crate::flow_test) use expectations::{calling_task, status};
 pub use parser::{Action, Given, PersonAction, Scenario, Step, default_clock, read, schema};
 pub use runner::{ScenarioResult, ScenarioRun, run};
-pub(in crate::flow_test) use view::{expression_input, status_name, trace};
+pub(in crate::flow_test) use view::{expression_input, trace};

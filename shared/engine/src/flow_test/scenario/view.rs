@@ -1,7 +1,7 @@
 //! The data that expressions of a scenario can read, and the trace for people.
 
 use crate::flow_test::World;
-use crate::record::{InstanceStatus, Record, RecordBody};
+use crate::record::{Record, RecordBody};
 use spalla_shared::id::InstanceId;
 use spalla_shared::value::Value;
 use std::collections::BTreeMap;
@@ -40,7 +40,7 @@ pub fn trace(records: &[Record]) -> Vec<String> {
             RecordBody::InstanceEnded { instance, status, output, problem, .. } => {
                 let flow = flows.get(instance).copied().unwrap_or_default();
                 let shown = problem.as_ref().unwrap_or(output);
-                lines.push(format!("{at} {flow} {}: {}", status_name(*status), truncated(shown)));
+                lines.push(format!("{at} {flow} {}: {}", status.as_str(), truncated(shown)));
             }
             RecordBody::Task(task) => {
                 let flow = flows.get(&task.instance).copied().unwrap_or_default();
@@ -56,16 +56,6 @@ pub fn trace(records: &[Record]) -> Vec<String> {
         lines.insert(0, format!("({skipped} earlier lines omitted)"));
     }
     lines
-}
-
-pub fn status_name(status: InstanceStatus) -> &'static str {
-    match status {
-        InstanceStatus::Running => "running",
-        InstanceStatus::Suspended => "suspended",
-        InstanceStatus::Completed => "completed",
-        InstanceStatus::Faulted => "faulted",
-        InstanceStatus::Cancelled => "cancelled",
-    }
 }
 
 fn truncated(value: &Value) -> String {

@@ -22,7 +22,7 @@ use spalla_engine::core::permission::Place;
 use spalla_engine::doors::restrictions;
 use spalla_engine::evaluator::past::{self, Answer, Past};
 use spalla_engine::evaluator::periods::{Operation, Periods};
-use spalla_history::{AuditFilter, AuditRow, HistoryError};
+use spalla_history::{AuditFilter, AuditRow};
 use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{DeviceId, GroupId};
 use spalla_shared::time::Timestamp;
@@ -127,7 +127,7 @@ async fn work_out(app: &App, principal: &Principal, door: DeviceId, query: &Door
     if records.is_empty() && !mesh.has_device(&door) {
         return Err(ApiError::not_found(format!("there is no door `{door}`; list devices with `spalla device list`")));
     }
-    let passes = passes::at_door(app, &door, &period, &answer).await.map_err(internal)?;
+    let passes = passes::at_door(app, &door, &period, &answer).await.map_err(ApiError::internal)?;
     let Answer { people: mut entitled, kept_out, unlocked, pin, two_people, .. } = answer;
     for (holder, times) in &passes {
         let bound_by = if kept_out.is_empty() { Vec::new() } else { restrictions::binding(&mesh, holder) };
@@ -158,7 +158,7 @@ async fn work_out(app: &App, principal: &Principal, door: DeviceId, query: &Door
         total: people.len(),
         people,
         next: None,
-        changes: changes::describe(app, &mesh, &records).await.map_err(internal)?,
+        changes: changes::describe(app, &mesh, &records).await.map_err(ApiError::internal)?,
         changes_left_out: found.left_out,
         door: titles::door(&mesh, &door),
     })
@@ -185,10 +185,10 @@ async fn first_known_record(app: &App, newest: u64) -> Result<Option<AuditRow>, 
         tokio::time::sleep(CATCH_UP_PAUSE).await;
     }
     let upgrades = AuditFilter { action: Some(AuditAction::SemanticsEnabled.as_str().into()), ..AuditFilter::default() };
-    let upgrades = app.history.audit(upgrades).await.map_err(internal)?.rows;
+    let upgrades = app.history.audit(upgrades).await.map_err(ApiError::internal)?.rows;
     let upgrade =
         upgrades.iter().filter(|row| row.subject.parse().is_ok_and(|version: u32| version >= FIRST_SEMANTICS)).map(|row| row.seq).min();
-    let gaps = app.history.gaps(GroupId::mesh()).await.map_err(internal)?;
+    let gaps = app.history.gaps(GroupId::mesh()).await.map_err(ApiError::internal)?;
     let last_unknown = gaps.iter().filter_map(|gap| gap.audit).map(|(_, last)| last).chain(upgrade.map(|seq| seq - 1)).max();
     first_row(app, AuditFilter { after_seq: Some(last_unknown.unwrap_or(0)), ..AuditFilter::default() }).await
 }
@@ -213,7 +213,7 @@ async fn undo_records(
             limit: RECORDS_PER_QUERY,
             ..AuditFilter::default()
         };
-        let mut page = app.history.audit(filter).await.map_err(internal)?;
+        let mut page = app.history.audit(filter).await.map_err(ApiError::internal)?;
         page.rows.retain(|row| seqs.contains(&row.seq));
         before_seq = page.next.filter(|next| seqs.contains(next));
         (past, found) = in_background(move || {
@@ -246,13 +246,9 @@ impl Found {
 }
 
 async fn first_row(app: &App, filter: AuditFilter) -> Result<Option<AuditRow>, ApiError> {
-    Ok(app.history.audit(AuditFilter { limit: 1, ..filter }).await.map_err(internal)?.rows.pop())
+    Ok(app.history.audit(AuditFilter { limit: 1, ..filter }).await.map_err(ApiError::internal)?.rows.pop())
 }
 
 fn ranges(periods: &Periods) -> Vec<TimeRange> {
     periods.iter().map(|period| TimeRange { from: period.start.into(), until: period.end.into() }).collect()
-}
-
-fn internal(error: HistoryError) -> ApiError {
-    ApiError::internal(error.to_string())
 }

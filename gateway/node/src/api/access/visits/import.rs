@@ -29,7 +29,7 @@ pub fn routes() -> Routes {
 
 async fn serve(app: App, principal: Principal, request: PreviewVisitList) -> Result<Data<VisitListPreview>, ApiError> {
     let read = tokio::task::spawn_blocking(move || preview(&app, &principal, request)).await;
-    Ok(Data { data: read.map_err(|error| ApiError::internal(error.to_string()))?? })
+    Ok(Data { data: read.map_err(ApiError::internal)?? })
 }
 
 fn preview(app: &App, principal: &Principal, PreviewVisitList { query, body }: PreviewVisitList) -> Result<VisitListPreview, ApiError> {

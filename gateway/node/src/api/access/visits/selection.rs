@@ -36,7 +36,7 @@ pub(super) async fn select(app: &App, rights: &Rights, query: VisitQuery, limit:
     let app = app.clone();
     let rights = rights.clone();
     let selection = tokio::task::spawn_blocking(move || select_now(&app, &rights, &query, limit));
-    selection.await.map_err(|error| ApiError::internal(error.to_string()))?
+    selection.await.map_err(ApiError::internal)?
 }
 
 fn select_now(app: &App, rights: &Rights, query: &VisitQuery, limit: Option<usize>) -> Result<Selection, ApiError> {

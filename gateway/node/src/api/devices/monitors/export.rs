@@ -72,7 +72,7 @@ pub(super) async fn export(app: App, ExportMonitorReadings { site, name, query }
         seals: seals.collect(),
     };
     let file = app.monitors.with_readings(move |readings| Ok(export.write(&readings.prove(&site, &export.courses)?))).await;
-    let file = file.map_err(|error| ApiError::internal(error.to_string()))?;
+    let file = file.map_err(ApiError::internal)?;
     let disposition = format!("attachment; filename=\"{}.csv\"", name.replace(|letter: char| !letter.is_ascii_alphanumeric(), "-"));
     Ok(Raw::new(([(header::CONTENT_TYPE, "text/csv; charset=utf-8".to_owned()), (header::CONTENT_DISPOSITION, disposition)], file)))
 }

@@ -82,7 +82,7 @@ async fn curves(app: App, ShowMonitorCurves { site, name, query }: ShowMonitorCu
     let (names, courses) = read_courses(&app, &monitor, &period).await?;
     let minutes_per_slice = ((period.end - period.start) as u32).div_ceil(SLICES_MAX).max(1);
     let sliced = tokio::task::spawn_blocking(move || courses.iter().map(|course| course.slices(minutes_per_slice)).collect::<Vec<_>>());
-    let sliced = sliced.await.map_err(|error| ApiError::internal(error.to_string()))?;
+    let sliced = sliced.await.map_err(ApiError::internal)?;
     let curves =
         names.into_iter().zip(sliced).map(|(series, slices)| KeptCurve { series, slices: slices.iter().map(describe_slice).collect() });
     let excursions = read_excursions(&app, &monitor, &period).await?;
@@ -208,7 +208,7 @@ async fn read_courses(app: &App, monitor: &Monitor, period: &Range<i64>) -> Resu
     let courses = app
         .monitors
         .with_readings(move |readings| all.iter().map(|series| readings.course(&site, &series.to_string(), period.clone())).collect());
-    Ok((names, courses.await.map_err(|error| ApiError::internal(error.to_string()))?))
+    Ok((names, courses.await.map_err(ApiError::internal)?))
 }
 
 /// The records of the building's trail since the beginning of `period`, newest first.
@@ -229,7 +229,7 @@ async fn read_records(
     };
     let mut records = Vec::new();
     for _ in 0..AUDIT_PAGES_MAX {
-        let page = app.history.audit(filter.clone()).await.map_err(|error| ApiError::internal(error.to_string()))?;
+        let page = app.history.audit(filter.clone()).await.map_err(ApiError::internal)?;
         records.extend(page.rows);
         filter.before_seq = page.next;
         if page.next.is_none() {
