@@ -1,79 +1,102 @@
-// Takes the pictures of the README and the manual in the demo. They go to target/screenshots, or with `WRITE_DOCS=1` to
-// gateway/docs/images. For those, install the font Inter first.
+// Takes the pictures of the manual in one demo. They go to target/screenshots, or with `WRITE_DOCS=1` to gateway/docs/images. For those,
+// install the font Inter first. `PICTURES=desk,backups` takes only these.
 
 import assert from "node:assert/strict";
-import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { after, before, test } from "node:test";
-import { Demo, until } from "./demo.mjs";
+import { FurnishedDemo } from "./furnished-demo.mjs";
 import { withPalette } from "./palette-png.mjs";
+import operators from "./pictures/operators.mjs";
+import staff from "./pictures/staff.mjs";
 
-const IMAGES = new URL("../../gateway/docs/images/", import.meta.url);
-const FOLDER = process.env.WRITE_DOCS === "1" ? IMAGES : new URL("../../target/screenshots/", import.meta.url);
+/**
+ * A row of the tables in the folder `pictures`.
+ * @typedef {object} Picture
+ * @property {string} as The person of the demo who opens the page.
+ * @property {string | ((demo: FurnishedDemo) => Promise<string>)} at The address of the page.
+ * @property {(page: import("playwright-core").Page, demo: FurnishedDemo) => Promise<unknown>} [steps] What they do there.
+ * @property {string} [of] The selector of the element that the picture shows; default: `main`.
+ * @property {number} [height] Pixels after which the picture is cut off.
+ * @property {boolean} [phone]
+ * @property {boolean} [last] Leaves something that would show in other pictures, such as an alarm.
+ */
+
+const MANUAL = new URL("../../gateway/docs/", import.meta.url);
+const FOLDER = process.env.WRITE_DOCS === "1" ? new URL("images/", MANUAL) : new URL("../../target/screenshots/", import.meta.url);
 // The program contains the manual with its pictures.
-const PICTURE_LEN_MAX = 90_000;
-const WIDTH = 1280;
-// The sidebar needs this much.
-const HEIGHT_MIN = 520;
-const MARGIN = 20;
+const PICTURE_LEN_MAX = 60_000;
+const DESKTOP = { width: 1200, height: 900 };
+const PHONE = { width: 390, height: 844 };
+const HEIGHT_DEFAULT = 640;
+const MARGIN = 12;
+const STEP_TIME_MAX = 20_000;
+// emergency-screens.test.mjs and hospital-emergency.test.mjs take these.
+const OF_OTHER_TESTS = ["fire-employee", "fire-guard", "fire-warden", "start-emergency", "emergency-plan"];
 
-// emergency-screens.test.mjs takes these.
-const OF_EMERGENCIES = ["fire-employee.png", "fire-guard.png", "fire-warden.png", "start-emergency.png"];
-// hospital-emergency.test.mjs takes this one.
-const OF_PLAN = "emergency-plan.png";
+/** @type {Record<string, Picture>} */
+const PICTURES = { ...staff, ...operators };
+const wanted = process.env.PICTURES?.split(",") ?? Object.keys(PICTURES);
 
-// Each opens its page, and returns the element with which the picture ends.
-const PICTURES = {
-  "visit.png": async (page) => {
-    await until("a visitor whose pass has opened a door", async () => {
-      for (const visit of (await demo.api("/visits")).data) {
-        await page.open(`/visits/${visit.id}`);
-        const text = await page.locator("main").innerText();
-        if (text.includes("In the building") && text.includes("Pass accepted at")) return true;
-      }
-      await page.waitForTimeout(2000);
-    }, 180_000);
-    return page.locator("main .visit-story");
-  },
-  // Last, because its alarm shows on every page.
-  "doors.png": async (page) => {
-    await demo.forceDoor();
-    await page.open("/doors?site=plant");
-    await page.locator("#plan .mark-alarm").waitFor();
-    await until("the picture of the alarm", () => page.locator(".alarm-picture img").evaluate((image) => image.naturalWidth > 0));
-    // Allows the sound, so that the bar has no button for that.
-    await page.click("h1");
-    return page.locator(".console");
-  },
-};
-
+/** @type {FurnishedDemo} */
 let demo;
 before(async () => {
+  assert.deepEqual(wanted.filter((name) => !PICTURES[name]), [], "PICTURES has unknown names");
   mkdirSync(FOLDER, { recursive: true });
-  demo = await Demo.start();
+  demo = await FurnishedDemo.start();
+  await demo.furnish();
 });
 after(() => demo?.stop());
 
-// The sidebar is as high as the window, so the window is fitted to the content.
-async function fitWindow(page, last) {
-  const box = await last.boundingBox();
-  await page.setViewportSize({ width: WIDTH, height: Math.max(Math.ceil(box.y + box.height) + MARGIN, HEIGHT_MIN) });
+/**
+ * Runs in the page: the part of the document that an element covers, without the empty space below its content.
+ * @param {Element} element
+ */
+function measure(element) {
+  const box = element.getBoundingClientRect();
+  const isWholePage = element.matches("main");
+  const bottom = isWholePage ? Math.max(...[...element.children].map((child) => child.getBoundingClientRect().bottom)) : box.bottom;
+  return { x: box.x + scrollX, y: box.y + scrollY, width: box.width, height: bottom - box.y, isWholePage };
 }
 
-for (const [name, open] of Object.entries(PICTURES)) {
-  test(`the picture ${name}`, async () => {
-    const page = await demo.as(name === "doors.png" ? "gus" : "rita");
-    await fitWindow(page, await open(page));
-    const account = await page.locator(".side a[href='/account']").boundingBox();
-    assert.ok(account.y + account.height <= page.viewportSize().height, "the sidebar is cut off");
-    const picture = withPalette(await page.screenshot({ animations: "disabled" }));
-    writeFileSync(new URL(name, FOLDER), picture);
-    assert.ok(picture.length <= PICTURE_LEN_MAX, `${picture.length} bytes`);
+/**
+ * @param {import("playwright-core").Page} page
+ * @param {Picture} picture
+ */
+async function crop(page, { of = "main", height = HEIGHT_DEFAULT }) {
+  const element = page.locator(of).first();
+  await element.waitFor();
+  await page.evaluate(() => document.fonts.ready);
+  const box = await element.evaluate(measure);
+  const margin = box.isWholePage ? 0 : MARGIN;
+  const clip = {
+    x: Math.max(box.x - margin, 0),
+    y: Math.max(box.y - margin, 0),
+    width: box.width + 2 * margin,
+    height: Math.min(box.height + margin + MARGIN, height),
+  };
+  return withPalette(await page.screenshot({ clip, fullPage: true, animations: "disabled" }));
+}
+
+for (const name of wanted.toSorted((one, other) => Number(PICTURES[one]?.last ?? false) - Number(PICTURES[other]?.last ?? false))) {
+  test(`the picture ${name}`, async (context) => {
+    const picture = PICTURES[name];
+    const page = await demo.as(picture.as, { viewport: picture.phone ? PHONE : DESKTOP });
+    context.after(() => page.context().close());
+    page.setDefaultTimeout(STEP_TIME_MAX);
+    const response = await page.open(typeof picture.at === "string" ? picture.at : await picture.at(demo));
+    assert.equal(response.status(), 200);
+    await picture.steps?.(page, demo);
+    const file = await crop(page, picture);
+    writeFileSync(new URL(`${name}.png`, FOLDER), file);
+    assert.ok(file.length <= PICTURE_LEN_MAX, `${file.length} bytes`);
     assert.deepEqual(page.problems, []);
-    await page.context().close();
   });
 }
 
-test("the manual has these pictures and no others", () => {
-  const found = readdirSync(new URL("..", IMAGES), { recursive: true }).filter((file) => file.endsWith(".png"));
-  assert.deepEqual(found.sort(), [...Object.keys(PICTURES), ...OF_EMERGENCIES, OF_PLAN].map((name) => `images/${name}`).sort());
+test("the manual has these pictures and no others, and shows each", () => {
+  const files = readdirSync(MANUAL, { recursive: true, encoding: "utf8" });
+  const expected = [...Object.keys(staff), ...Object.keys(operators), ...OF_OTHER_TESTS].map((name) => `images/${name}.png`);
+  assert.deepEqual(files.filter((file) => file.endsWith(".png")).sort(), expected.sort());
+  const pages = files.filter((file) => file.endsWith(".md")).map((file) => readFileSync(new URL(file, MANUAL), "utf8"));
+  assert.deepEqual(expected.filter((picture) => !pages.some((text) => text.includes(picture))), []);
 });
