@@ -71,7 +71,7 @@ if (new URLSearchParams(location.search).has("shown") && !document.querySelector
   if (refusal?.getBoundingClientRect().bottom > innerHeight * 0.75) refusal.scrollIntoView({ block: "center" });
 }
 
-// The choice of a building lasts from page to page: see building_switch.rs.
+// The choice of a building lasts from page to page: see building_choice.rs.
 document.addEventListener("click", (event) => {
   const choice = event.target instanceof Element && event.target.closest("#building-switch a");
   if (choice) document.cookie = `spalla_site=${choice.getAttribute("data-site")}; path=/; samesite=lax`;

@@ -23,6 +23,7 @@ monitor-lasts = { $count ->
     [one] Jemand wird geschickt, wenn alle Werte eine Minute lang zählen.
    *[other] Jemand wird geschickt, wenn alle Werte { $count } Minuten lang zählen.
 }
+monitor-other-period = Anderer Zeitraum
 monitor-period = Zeitraum
 monitor-last-days = { $count ->
     [one] 24 Stunden

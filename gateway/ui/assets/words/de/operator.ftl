@@ -122,4 +122,3 @@ floor-unplace = Diese Tür vom Plan nehmen
 floor-move-up = Nach oben
 floor-move-down = Nach unten
 floor-full = Dieses Gebäude hat 100 Stockwerke; mehr sind nicht möglich.
-home-find-person = Person suchen

@@ -23,6 +23,7 @@ monitor-lasts = { $count ->
     [one] Somebody is sent when all of these have counted for a minute.
    *[other] Somebody is sent when all of these have counted for { $count } minutes.
 }
+monitor-other-period = Another period
 monitor-period = Period
 monitor-last-days = { $count ->
     [one] 24 hours

@@ -122,4 +122,3 @@ floor-unplace = Take this door off the plan
 floor-move-up = Move up
 floor-move-down = Move down
 floor-full = This building has 100 floors, which is the limit.
-home-find-person = Find a person
