@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { Demo, until } from "./demo.mjs";
 import { screenshot } from "./screenshot.mjs";
+import * as menu from "./menu.mjs";
 
 const HOUR = 3_600_000;
 const RESOURCES = `
@@ -31,7 +32,7 @@ function book(plate, unit, [from, until], comes = false) {
 test("the page of a pool follows its bookings without a reload, and fits a phone", async () => {
   await until("the building has the pool", async () => (await demo.api("/pools")).data.find(({ name }) => name === "ramps").usage);
   const page = await demo.as("gus", { viewport: { width: 390, height: 844 } });
-  await page.click('nav a[href="/pools"]');
+  await menu.open(page, "Bookings");
   await page.click('a[href="/pools/ramps"]');
   await page.getByText("No one is waiting").waitFor();
 
@@ -50,6 +51,7 @@ test("the page of a pool follows its bookings without a reload, and fits a phone
   assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), "the page is wider than the phone");
   await screenshot(page, "bookings-phone");
 
+  await page.click("#check > summary");
   await page.fill("#from", "2020-01-06T08:00");
   await page.fill("#until", "2020-01-06T09:00");
   await page.click("#check button");

@@ -6,6 +6,7 @@ import mqtt from "mqtt";
 import { Company } from "./company/company.mjs";
 import { Staff, WEEKDAYS } from "./company/staff.mjs";
 import { until } from "./demo.mjs";
+import * as menu from "./menu.mjs";
 
 const [ICU, MATERNITY] = ["mercy/icu", "mercy/maternity"];
 const EVERYBODY = "Everybody who works here (not visitors)";
@@ -40,7 +41,7 @@ afterEach(() => assert.deepEqual(hospital.problems.splice(0), []));
  */
 async function addZigbeeDoor(id, title) {
   const name = id.split("/")[1];
-  await page.follow("Devices", page.locator("nav"));
+  await menu.open(page, "Devices");
   await page.follow("New device");
   await page.fill("#name", name);
   await page.fill("#title", title);

@@ -5,6 +5,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
 import { Demo, hold, persist, until } from "./demo.mjs";
+import * as menu from "./menu.mjs";
 
 let demo;
 let pages = [];
@@ -382,14 +383,15 @@ test("an auditor searches and verifies the records, and changes nothing", async 
   assert.match(await page.textContent("main [role=alert]"), /You do not have the permission/);
 });
 
-test("an operator gives a person a door in three clicks, and has the form for Microsoft 365 in two", async () => {
+test("an operator gives a person a door in three clicks, and has the form for Microsoft 365 in three", async () => {
   const page = await as("olga");
-  await page.getByLabel("Find a person").fill("Otto");
-  await page.getByRole("button", { name: "Search" }).click();
+  await page.keyboard.press("Control+k");
+  await page.keyboard.type("Otto");
+  await page.locator("dialog a[href^='/people/otto']").first().click();
   await page.check("#set-doors [name=doors][value='hq/lock-orion']");
   await page.getByRole("button", { name: "Save the doors" }).click();
   await page.waitForURL(/otto.*done=person-doors/);
-  await page.locator("nav").getByRole("link", { name: "Connections" }).click();
+  await menu.open(page, "Connections");
   await page.getByRole("link", { name: "Microsoft 365" }).click();
   await page.getByRole("button", { name: "Connect", exact: true }).waitFor();
   assert.ok(await page.isChecked("#feed-visits"));

@@ -171,6 +171,7 @@ test("a person registers a passkey and logs in with it", async () => {
   const [session] = (await page.context().cookies()).filter((cookie) => cookie.name === "spalla_session");
   await page.context().addCookies([{ name: session.name, value: session.value, url: demo.named }]);
   await page.goto(`${demo.named}/account`);
+  await page.click("#passkeys > summary");
   await page.fill("#passkey-name", "work phone");
   await page.click("passkey-button button");
   await page.waitForURL(/done=passkey-added/);

@@ -189,7 +189,7 @@ test("a new alarm neither covers nor moves a control of the console", async () =
   await page.screenshot({ path: `${FOLDER}new-alarm.png` });
   const later = await controls();
   await page.context().close();
-  assert.deepEqual([later, later.map(({ isFree }) => isFree)], [earlier, [true, true, true]]);
+  assert.deepEqual([later, later.map(({ isFree }) => isFree)], [earlier, [true, true]]);
 });
 
 for (const [person, paths] of Object.entries(SCREENS)) {

@@ -158,7 +158,7 @@ test("visits are moved, extended, cancelled and repeated, and each guest is info
 });
 
 test("a guest on the watch list gets no pass before security has decided, and the host learns no reason", async () => {
-  await sana.open("/visits");
+  await sana.open("/blocks");
   await sana.follow("Watch list");
   await fill(sana, { names: "Viktor Müller", reason: "Took photos of the lab" });
   await sana.press("Add to the list");

@@ -14,6 +14,7 @@ import { Device } from "./devices.mjs";
 import { Link } from "./link.mjs";
 import { Mailbox } from "./mailbox.mjs";
 import { openSetting } from "./processes.mjs";
+import * as menu from "../menu.mjs";
 
 const PASSWORD = "a long password for the tests";
 export const PHONE = { viewport: { width: 390, height: 844 } };
@@ -192,7 +193,7 @@ export class Company {
   }
 
   async #settings(link) {
-    await this.operator.follow("Settings", this.operator.locator("nav"));
+    await menu.open(this.operator, "Settings");
     await this.operator.locator(`main a[href='${link}']`).first().click();
   }
 
@@ -243,7 +244,7 @@ export class Company {
 
   async addDevice(id, title, profile, opens) {
     const [page, [site, name]] = [this.operator, id.split("/")];
-    await page.follow("Devices", page.locator("nav"));
+    await menu.open(page, "Devices");
     await page.follow("New device");
     if (Object.keys(this.sites).length > 1) await page.selectOption("#site", site);
     await page.fill("#name", name);
@@ -263,7 +264,7 @@ export class Company {
   // Fills in the settings of the flow `visitor` for a building. An array ticks boxes.
   async receiveAt(site, values) {
     const page = this.operator;
-    await page.follow("Flows", page.locator("nav"));
+    await menu.open(page, "Flows");
     await page.follow("Ready flows");
     await page.locator("a[href^='/flows/settings/spalla/visitor']").first().click();
     const tab = page.locator(`.tabs a[href$='site=${site}']`);

@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { until } from "../demo.mjs";
 import { send } from "./processes.mjs";
+import * as menu from "../menu.mjs";
 
 export const MINUTE = 60_000;
 const REPORT_INTERVAL = 2_000;
@@ -37,8 +38,7 @@ export class Sensor {
 
 // Each row of `when` has the labels of a reading and a comparison, and a value. `choices` are by the ids of their lists.
 export async function addMonitor(page, title, when, choices) {
-  await page.follow("Settings", page.locator("nav"));
-  await page.follow("Monitors", page.locator("main"));
+  await menu.open(page, "Monitors");
   await page.follow("New monitor");
   await page.fill("#title", title);
   for (const [row, [reading, is, value]] of when.entries()) {

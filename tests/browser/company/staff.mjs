@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { until } from "../demo.mjs";
+import * as menu from "../menu.mjs";
 
 export const WEEKDAYS = ["Mon", "Tue", "Wed", "Thu", "Fri"];
 export const ALL_DAYS = [...WEEKDAYS, "Sat", "Sun", "Holidays"];
@@ -35,8 +36,7 @@ export class Staff {
   }
 
   async tab(name) {
-    await this.page.follow("Access", this.page.locator("nav"));
-    await this.page.follow(name, this.page.locator(".tabs"));
+    await menu.open(this.page, name);
   }
 
   async saved() {
@@ -72,7 +72,7 @@ export class Staff {
 
   // `ticks`: the labels of who and where. Returns the text of the preview.
   async addRule(title, ticks, schedule) {
-    await this.tab("Rules");
+    await this.tab("Access rules");
     await this.page.follow("New rule");
     await this.page.fill("#title", title);
     for (const label of ticks) await this.page.getByLabel(label, { exact: true }).check();

@@ -25,6 +25,7 @@ mod people;
 mod pools;
 mod records;
 mod registers;
+mod released_routes;
 mod requests;
 mod roles;
 mod running_flows;

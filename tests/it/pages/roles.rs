@@ -14,7 +14,7 @@ use spalla_tests::{Device, Mesh, until};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-const ROLES: [&str; 8] = ["guard", "reception", "host", "engineer", "author", "auditor", "display", "operator"];
+const ROLES: [&str; 9] = ["guard", "fire-warden", "reception", "host", "engineer", "author", "auditor", "display", "operator"];
 const VAULT: &str = "Vault of the works";
 const VISITOR: &str = "Vera Voss";
 const VISITOR_MAIL: &str = "vera@guest.example";
@@ -68,9 +68,50 @@ struct Form {
 #[tokio::test]
 async fn the_pages_of_a_role_end_at_its_building() {
     let company = Company::start().await;
+    each_role_can_open_all_that_its_menu_offers(&company).await;
+    the_choice_of_a_building_lasts_unless_the_address_names_one(&company).await;
     no_role_sees_the_doors_visitors_or_records_of_another_building(&company).await;
     no_role_opens_locks_down_or_changes_anything_in_another_building(&company).await;
     a_role_for_another_building_needs_a_second_operator_who_reads_what_it_gives(&company).await;
+}
+
+async fn each_role_can_open_all_that_its_menu_offers(company: &Company) {
+    let everybody = company.tower.iter().map(|(role, browser)| (*role, browser)).chain([("operator of all", &company.olive)]);
+    for (role, browser) in everybody {
+        let entries = read_links(&browser.page("/account").await, ".side nav a");
+        assert!((1..=8).contains(&entries.len()), "{role}: {entries:?}");
+        for entry in entries {
+            let shown = open(browser, &entry).await;
+            assert_eq!(shown.status, 200, "{role}: {entry}");
+            assert_eq!(read_links(&shown.text, ".side nav a[aria-current]"), [entry.as_str()], "{role}");
+            for tab in read_links(&shown.text, ".section-tabs a") {
+                assert_eq!(open(browser, &tab).await.status, 200, "{role}: {tab}");
+            }
+        }
+    }
+    let menu = async |role: &str| read_links(&company.tower[role].page("/account").await, ".side nav a");
+    assert_eq!(menu("host").await, ["/visits", "/my-work"]);
+    assert_eq!(menu("fire-warden").await[..2], ["/muster", "/my-work"]);
+    assert_eq!(menu("author").await[0], "/my-work");
+}
+
+async fn the_choice_of_a_building_lasts_unless_the_address_names_one(company: &Company) {
+    let with_choice = |browser: &Browser| Browser { other_cookies: "; spalla_site=tower".into(), ..browser.clone() };
+    let navigate = async |browser: &Browser, address: &str| {
+        Shown::read(browser.request(reqwest::Method::GET, address).header("accept", "text/html,application/xhtml+xml")).await
+    };
+    let olive = with_choice(&company.olive);
+    assert_eq!(navigate(&olive, "/doors").await.location, "/doors?site=tower");
+    assert_eq!(navigate(&olive, "/audit?search=vault").await.status, 200, "a search covers all buildings");
+    // The second is a console that refreshes itself, while another window has chosen the tower.
+    for console in [navigate(&olive, "/doors?site=works").await.text, olive.page("/doors").await] {
+        assert_eq!(read_links(&console, "#building-switch [aria-current]"), ["/doors?site=works"]);
+        assert_eq!(read_links(&console, "#lockdown-link a"), ["/doors/lockdown?site=works"]);
+        assert_eq!(read_texts(&console, "#lockdown-link .place"), ["The Works"]);
+    }
+    let of_one_building = navigate(&with_choice(&company.wendy), "/doors").await;
+    assert_eq!(of_one_building.status, 200, "the tower is not hers");
+    assert!(read_links(&of_one_building.text, "#building-switch a").is_empty());
 }
 
 async fn no_role_sees_the_doors_visitors_or_records_of_another_building(company: &Company) {
@@ -285,6 +326,11 @@ fn select<'a>(within: ElementRef<'a>, selector: &str) -> Vec<ElementRef<'a>> {
 
 fn read_texts(page: &str, selector: &str) -> Vec<String> {
     select(Html::parse_document(page).root_element(), selector).into_iter().map(read_text).collect()
+}
+
+fn read_links(page: &str, selector: &str) -> Vec<String> {
+    let page = Html::parse_document(page);
+    select(page.root_element(), selector).into_iter().filter_map(|link| link.attr("href")).map(str::to_owned).collect()
 }
 
 fn read_text(element: ElementRef) -> String {
