@@ -47,7 +47,12 @@ test("reception scans documents wherever the focus is, and the visitor gets a ba
   await page.getByText("Driving licence: other name accepted").first().waitFor();
 
   await page.open("/visits");
-  await page.focus("main #search");
+  await page.locator("main #search:focus").waitFor();
+  await page.keyboard.type("mull");
+  await page.locator(".visitor", { hasText: "Mandy Adams" }).waitFor({ state: "hidden" });
+  assert.deepEqual(await page.locator(".visitor:visible strong").allInnerTexts(), ["Anna Müller"]);
+  await page.open("/visits");
+  await page.locator("main #search:focus").waitFor();
   await scanPassport(page, ANNA);
   assert.doesNotMatch(await page.evaluate(() => JSON.stringify(sessionStorage)), /C7KX|W550/);
   assert.equal((await twilio.next(/Your pass/)).to, "+4915123456789");

@@ -182,7 +182,7 @@ test("the badge of a visit from the calendar opens the doors of both systems, an
   await showsIn("#visit-journey", /Hikvision[^]*Removal confirmed/);
   assert.equal(await lobbyOpens(code), false);
   await reader.code(code);
-  await showsIn("#visit-progress", /Pass refused.*Side/);
+  await page.shows(/Pass refused.*Side/, TIME);
   assert.equal(reader.pulses, pulses + 1);
   assert.ok(!(await company.command("audit", "tail", "--group", "site:tower", "--json")).includes(code));
   await page.open("/visits");

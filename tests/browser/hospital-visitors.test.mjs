@@ -86,7 +86,7 @@ async function openVisit(name) {
 }
 
 async function shownPass() {
-  await rita.shows("Show the pass");
+  await until("the pass is offered", async () => (await rita.getByText("Show the pass").count()) > 0 || void (await rita.reload()));
   return (await company.command("visit", "pass", new URL(rita.url()).pathname.split("/").at(-1))).trim();
 }
 
@@ -136,7 +136,7 @@ test("a banned relative waits for security, and the ward is not asked", async ()
   await send(gus, "Reject");
   await openVisit("Viktor Silva");
   await rita.shows("Not admitted");
-  assert.doesNotMatch(await rita.innerText("main"), /Show the pass|Admit Viktor/);
+  assert.doesNotMatch(await rita.textContent("main"), /Show the pass|Admit Viktor/);
 });
 
 test("a sales representative gets in only with papers that have not expired", async () => {
@@ -190,6 +190,7 @@ test("a group of 30 is checked in, admitted and signed out at once, and the figu
   await openVisit("Rex Rep");
   await rita.shows("Papers missing or expired");
   await openVisit(names[0]);
+  await rita.more();
   await rita.follow("Group of 31");
   const states = (state) => rita.locator("tr", { hasText: "Student" }).filter({ hasText: state }).count();
   for (const [action, state] of [["Check in", "Waiting"], ["Admit", "In the building"], ["Sign out", "Left"]]) {

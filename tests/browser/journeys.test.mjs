@@ -72,7 +72,8 @@ test("a receptionist registers a visit, also while the leader is killed", async 
   await page.waitForURL(/done=visit-created/);
   await isListedOnce(page, "Vera Visitor");
   await page.open("/");
-  await page.getByRole("link", { name: "Edit: Vera Visitor" }).click();
+  await page.locator(".visitor .who", { hasText: "Vera Visitor" }).click();
+  await page.locator("side-panel").getByRole("link", { name: "Edit" }).click();
   await page.fill("side-panel #name", "Vera Lindt");
   await page.click("side-panel button.primary");
   await page.locator("side-panel h1", { hasText: "Vera Lindt" }).waitFor();

@@ -116,7 +116,10 @@ test("visits in every state", async () => {
       pages.push(...read);
     }
   };
-  await readAt(await demo.invite("Eva Expected"), "expected");
+  // Two visitors with one host and one start are a group.
+  const together = { from: new Date().toISOString() };
+  await demo.invite("Gina Group", together);
+  await readAt(await demo.invite("Eva Expected", together), "expected");
   await readAt(await arrive("Walter Waiting"), "waiting");
   await readAt(await arrive("Rolf Refused", "reject"), "refused");
   await readAt(await arrive("Ida Inside", "coming"), "inside");

@@ -164,10 +164,11 @@ test("a blocked guest is sent to reception, and the host is asked only after the
   const visit = new URL(nina.url()).pathname;
   const block = async () => {
     await operator.open(visit);
+    await operator.more();
     await operator.getByText("Block this visitor").click();
     await operator.fill("#block_reason", "Threatened a colleague");
     await operator.save("block-visitor");
-    await operator.locator("form[action='/blocks']").getByRole("button").click();
+    await operator.locator("form[action='/blocks']").getByRole("button").first().click();
     await operator.waitForURL(/\/blocks/);
   };
   await block();

@@ -101,6 +101,7 @@ test("a guest for three days, by car: barrier, entrance and room each open when 
   assert.deepEqual(company.openings, { "pune/barrier": 1 }, "the approval opens nothing");
   await openVisit(priya, name);
   for (const fact of ["Please give her the Wi-Fi code", "Valid, checked by Priya Kulkarni"]) await priya.shows(fact);
+  await priya.more();
   await priya.follow("Show the pass");
   for (const fact of [name, "Helen Shaw", "each day", "12 Baner Road", "Banyan room", "P7"]) await priya.shows(fact);
   await priya.save("printed-pass");
@@ -144,7 +145,7 @@ test("visits are moved, extended, cancelled and repeated, and each guest is info
   const { qrCode: pass } = await company.mailbox.read(addressOf("Cal Roy"), /pass for the car park/);
   await helen.getByText("Cancel the visit").first().click();
   await helen.fill("#reason", "Budget cut");
-  await helen.press("Cancel the visit");
+  await helen.press("Cancel the visit", helen.locator("#visit-cancel"));
   const cancellation = await company.mailbox.read(addressOf("Cal Roy"), /is cancelled/);
   assert.match(cancellation.calendar, /METHOD:CANCEL/);
   assert.doesNotMatch(cancellation.text, /Budget/);
@@ -216,8 +217,9 @@ test("Pune receives visitors while its link is down, and afterwards both buildin
 
   await priya.open("/visits");
   await priya.follow("Walk-in");
+  await priya.locator("side-panel form.card").waitFor();
   await fill(priya, { host: "Arjun", name: "Wanda Joshi", email: addressOf("Wanda") });
-  await priya.press("ID checked, check in");
+  await priya.press("ID checked, check in", priya.locator("side-panel"));
   await approve(ARJUN, "Wanda Joshi");
   await company.opens("pune/lobby", (await company.mailbox.read(addressOf("Wanda"), /^Your pass/)).qrCode);
   assert.deepEqual(await rollCall(sana, "pune"), ["Ian Cole", "Wanda Joshi"]);
@@ -235,6 +237,7 @@ test("Pune receives visitors while its link is down, and afterwards both buildin
     const [here, there] = [await list(lee), await list(priya)];
     return String(here) === String(there) && /Nora Diaz/.test(there) && /Wanda Joshi/.test(here) && !/not confirmed/.test(here);
   }, 60_000);
+  await lee.more();
   const [download] = await Promise.all([lee.waitForEvent("download"), lee.follow("CSV file")]);
   assert.match(readFileSync(await download.path(), "utf8"), /Wanda Joshi/);
   const records = company.operator;

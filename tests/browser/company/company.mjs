@@ -157,6 +157,7 @@ export class Company {
     page.open = (path) => open(page, this.sites[site].url + path);
     page.press = (name, within = page) => within.getByRole("button", { name }).first().click();
     page.follow = (name, within = page) => within.getByRole("link", { name }).first().click();
+    page.more = () => page.locator(".visit-menu:not([open]) > summary").first().click();
     // Chromium refuses a reload at the moment when the answer to an earlier click replaces the page.
     const reload = page.reload.bind(page);
     page.reload = () => until("the page reloads", () => reload().then(() => true));
@@ -164,8 +165,13 @@ export class Company {
     const goBack = page.goBack.bind(page);
     page.goBack = async () => (await page.waitForLoadState(), await page.evaluate("new Promise(requestAnimationFrame)"), goBack());
     // Reloads, because live updates wait while a page is being used.
+    const isShown = async (text) => {
+      const log = page.locator("main #visit-progress:not([open]) > summary");
+      if (await log.isVisible()) await log.click();
+      return page.locator("main").getByText(text).first().isVisible();
+    };
     page.shows = (text, time) =>
-      until(`the page shows ${text}`, async () => (await page.locator("main").getByText(text).first().isVisible()) || void (await page.reload()), time).catch(async (error) => {
+      until(`the page shows ${text}`, async () => (await isShown(text)) || void (await page.reload()), time).catch(async (error) => {
         throw new Error(`${error.message}\n${await page.innerText("body")}`);
       });
     page.save = (name) => screenshot(page, `${this.name}-${name}`);

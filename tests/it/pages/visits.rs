@@ -82,6 +82,9 @@ async fn visits_are_handled_among_many_others() {
     building.a_blocked_visitor_is_flagged_wherever_reception_looks().await;
     building.a_block_stops_the_pass_of_a_visit_whose_name_was_corrected().await;
     building.a_visitor_whom_security_rejects_inside_stays_listed().await;
+    building.the_desk_undoes_only_a_check_out_that_has_kept_the_pass().await;
+    building.the_desk_flags_a_visitor_whose_address_is_denied().await;
+    building.visitors_see_the_brand_and_their_own_hours().await;
     building.a_rule_of_the_flow_is_shown_at_its_field_in_every_language().await;
 }
 
@@ -248,6 +251,59 @@ impl Building {
         wait_for(&self.gus, &address, "Refused by security").await;
         let guest = self.rita.api.post(&format!("{address}/pass"), &json!({})).await;
         assert_eq!((&guest.data()["state"], &guest.data()["needs_reception"]), (&json!("inside"), &json!(true)), "{}", guest.text);
+    }
+
+    async fn the_desk_undoes_only_a_check_out_that_has_kept_the_pass(&self) {
+        let uma = self.walk_in("Uma Undo").await;
+        wait_for(&self.rita, &uma, "Pass issued").await;
+        let pass = self.visit(&uma).await["data"]["credential"].clone();
+        let check_out = format!("{uma}/check-out");
+        let desk = self.rita.submit("/visits", &check_out, &[("list", "yes"), ("returns", "yes")]).await.text;
+        let result = between(&desk, "id=\"desk-result\"", "</div>");
+        assert!(result.contains("Undo</button>") && result.contains("/check-in\"") && !desk.contains("banner good"), "{desk}");
+        self.rita.submit("/visits", &format!("{uma}/check-in"), &[("list", "yes")]).await;
+        until("she is inside again", async || (self.visit(&uma).await["data"]["state"] == "inside").then_some(())).await;
+        assert_eq!(self.visit(&uma).await["data"]["credential"], pass);
+
+        let desk = self.rita.submit("/visits", &check_out, &[("list", "yes")]).await.text;
+        let result = between(&desk, "id=\"desk-result\"", "</div>");
+        assert!(
+            result.contains("Uma Undo is checked out.") && result.contains("Is here again") && !result.contains("</button>"),
+            "{result}"
+        );
+    }
+
+    async fn the_desk_flags_a_visitor_whose_address_is_denied(&self) {
+        self.api().declare("{ kind: person, id: dan@example.com, name: Daniel Former }").await;
+        let new = json!({ "visitor": { "name": "Dan Denied", "email": "dan@example.com" }, "host": "zoe", "check_in": true });
+        let id = self.rita.api.post("/visits", &new).await.data()["id"].as_str().expect("an id").to_owned();
+        wait_for(&self.rita, &format!("/visits/{id}"), "Pass issued").await;
+        let row = format!("id=\"visit-{id}\"");
+        let is_flagged = async || between(&self.rita.page("/visits").await, &row, "</li>").contains("Blocked");
+        assert!(!is_flagged().await);
+        self.api().declare("{ kind: access-rule, name: out, deny: true, people: [ dan@example.com ], doors: [ hq/gate ] }").await;
+        assert!(is_flagged().await);
+    }
+
+    async fn visitors_see_the_brand_and_their_own_hours(&self) {
+        let api = self.api();
+        let form = "/settings/organisation";
+        self.olga.submit(form, "/settings/organisation/colour", &[("colour", "#ffee00")]).await;
+        let drawing = api.request("PUT", "/api/v1/organisation/picture").body("<svg xmlns=\"http://www.w3.org/2000/svg\"/>");
+        assert_eq!(api.send(drawing).await.expect("a response").status, 200);
+        let tablet = self.rita.page("/kiosk").await;
+        assert!(tablet.contains("/ui/brand.css?colour=%23ffee00") && tablet.contains("picture?version="), "{tablet}");
+        let rules = self.rita.page("/ui/brand.css?colour=%23ffee00").await;
+        assert!(rules.contains("--brand: #ffee00; --on-brand: #000000;") && !rules.contains("light-dark(#ffee00"), "{rules}");
+
+        let new = json!({ "visitor": { "name": "Hal Hours" }, "host": "zoe", "from": at(72 * HOUR_MS), "until": at(73 * HOUR_MS) });
+        let address = format!("/visits/{}", self.rita.api.post("/visits", &new).await.data()["id"].as_str().expect("an id"));
+        for (accepted, has_twelve_hours) in [("en-US,en;q=0.9", true), ("en-GB", false)] {
+            let response = self.rita.request(reqwest::Method::GET, &address).header("accept-language", accepted).send().await;
+            let page = response.expect("a response").text().await.expect("a text");
+            let when = between(&page, "<dt>When</dt>", "</dd>");
+            assert_eq!(when.contains(" am") || when.contains(" pm"), has_twelve_hours, "{when}");
+        }
     }
 
     async fn a_block_outlasts_the_visit_of(&self, name: &str) {

@@ -5,10 +5,6 @@ document.addEventListener("click", ({ target }) => {
   if (target instanceof Element) target.closest("side-panel a[data-in-panel]")?.setAttribute("data-panel", "");
 }, { capture: true });
 
-document.addEventListener("change", ({ target }) => {
-  if (target instanceof HTMLSelectElement && "searches" in target.dataset) target.form?.requestSubmit();
-});
-
 // After the pictures have loaded, and not again after a reload.
 addEventListener("load", () => {
   if (location.hash !== "#print" || !document.querySelector("[data-print]")) return;

@@ -8,6 +8,8 @@
 // - With `data-remote` on this element, the stream is that of a control plane, and goes on without the mesh. So all parts are polled.
 // - Nothing moves below a finger: while a part is being used, its changes wait behind a button, or until it is at rest.
 
+import { clockTime } from "./times.js";
+
 const SILENCE_MAX = 2000;
 // A part that was touched this long ago is no longer in use.
 const USE_TIME = 4000;
@@ -105,7 +107,7 @@ class LivePage extends HTMLElement {
     document.documentElement.classList.toggle("is-behind", isBehind);
     if (!isSilent && !isBehind) return;
     const asOf = this.isRemote ? this.readAt : Math.min(heard, this.awaitedSince ?? Infinity);
-    const time = new Date(asOf).toLocaleTimeString(document.documentElement.lang, { timeZone: this.dataset.zone, hourCycle: "h23" });
+    const time = clockTime(asOf, this.dataset.zone, "medium");
     this.lost.textContent = (isSilent ? this.dataset.lost : this.dataset.behind).replace("%", time);
     if (isSilent) document.documentElement.classList.add("is-stale");
   }

@@ -5,6 +5,7 @@
 // Each mark has an id and a time, so that a repeated or late one changes nothing. Rows stay in their place while the list is in use. Where the
 // browser allows it, muster-worker.js shows the last list after a reload without a connection.
 
+import { clockTime } from "./times.js";
 import { search } from "./names.js";
 
 const RETRY_TIME = 3000;
@@ -325,8 +326,7 @@ class MusterList extends HTMLElement {
   }
 
   time(at, style = "short") {
-    const zone = this.dataset.zone;
-    return new Date(at).toLocaleTimeString(document.documentElement.lang === "en" ? "en-GB" : document.documentElement.lang, { timeStyle: style, timeZone: zone });
+    return clockTime(at, this.dataset.zone, style);
   }
 
   // Each mark has an entry of its own, so that two tabs do not overwrite each other. Without permission to store, marks live as long as the page.

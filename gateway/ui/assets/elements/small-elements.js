@@ -1,5 +1,7 @@
 // Small elements: dialogs that a button fills, texts to copy, pictures of cameras, and the messages of a device.
 
+import { clockTime } from "./times.js";
+
 document.addEventListener("click", (event) => {
   const button = event.target.closest?.("[data-dialog], [data-close]");
   if (!button) return;
@@ -132,7 +134,7 @@ class DeviceMessages extends HTMLElement {
     const entry = document.createElement("div");
     entry.className = "message";
     const time = document.createElement("time");
-    time.textContent = new Date(message.at ?? Date.now()).toLocaleTimeString(document.documentElement.lang, { timeZone: this.closest("live-page")?.dataset.zone, hourCycle: "h23" });
+    time.textContent = clockTime(message.at ?? Date.now(), this.closest("live-page")?.dataset.zone, "medium");
     const text = document.createElement("code");
     text.textContent = `${message.topic}  ${message.payload}`;
     const meaning = document.createElement("span");

@@ -1,5 +1,6 @@
 // What happened in a tried flow: its cards in the order in which they ran, each with its values by their titles.
 
+import { dateAndTime } from "../times.js";
 import { pickerOf } from "./functions.js";
 import { icon, knownWord, make, word } from "./page.js";
 import { START, allCards, stepAt } from "./steps.js";
@@ -92,6 +93,6 @@ function inWords(value, scope, picker = "") {
     return value.file ? String(value.name ?? word("yes")) : entriesOf(value).map(([name, inner]) => `${title(name)}: ${inWords(inner, scope)}`).join(", ");
   }
   const isTime = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/.test(value);
-  if (isTime) return new Date(value).toLocaleString(document.documentElement.lang, { dateStyle: "medium", timeStyle: "short" });
+  if (isTime) return dateAndTime(value, document.querySelector("live-page")?.getAttribute("data-zone") ?? undefined);
   return picker || typeof value === "boolean" ? (scope.describe(value, picker) ?? String(value)) : String(value);
 }

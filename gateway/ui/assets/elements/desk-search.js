@@ -1,0 +1,41 @@
+// The search of the front desk. It has the focus, and hides the other rows while somebody types. Enter searches all visits.
+
+import { search } from "./names.js";
+
+// The code of a pass is longer than any word. It opens doors, so it must not become part of an address.
+const PASS = /^[^\s@]{40,}$|\/(pass|guest)\//;
+
+const field = /** @type {HTMLInputElement} */ (document.querySelector("main #search"));
+const desk = /** @type {HTMLElement} */ (document.querySelector("main #visits"));
+
+function filter() {
+  const finds = search(field.value);
+  for (const row of desk.querySelectorAll(".visitor")) {
+    row.toggleAttribute("hidden", !finds(`${row.querySelector(".who")?.textContent} ${row.getAttribute("data-words")}`));
+  }
+}
+
+field.addEventListener("input", filter);
+// A live update brings the rows as the gateway has written them.
+new MutationObserver(filter).observe(desk, { subtree: true, childList: true, attributeFilter: ["hidden"] });
+filter();
+
+field.addEventListener("keydown", (event) => {
+  const row = desk.querySelector(".visitor:not([hidden])");
+  const first = row?.querySelector("form.inline button") ?? row?.querySelector("a");
+  if (event.key !== "ArrowDown" || !(first instanceof HTMLElement)) return;
+  event.preventDefault();
+  first.focus();
+});
+
+field.form?.addEventListener("submit", (event) => {
+  const check = document.querySelector("form[data-pass-scan]");
+  if (!PASS.test(field.value) || !(check instanceof HTMLFormElement)) return;
+  event.preventDefault();
+  /** @type {HTMLInputElement} */ (check.elements.namedItem("code")).value = field.value;
+  field.value = "";
+  check.requestSubmit();
+});
+
+// On a touch screen, a keyboard would cover the visitors.
+if (matchMedia("(pointer: fine)").matches && document.activeElement === document.body) field.focus({ preventScroll: true });
