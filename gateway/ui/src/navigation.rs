@@ -124,7 +124,7 @@ pub const SECTIONS: &[Section] = &[
     },
     Section {
         title: "nav-administration",
-        symbol: "settings-2",
+        symbol: "settings",
         pages: &[
             Page {
                 address: "/devices",

@@ -107,8 +107,11 @@ async fn the_choice_of_a_building_lasts_unless_the_address_names_one(company: &C
     for console in [navigate(&olive, "/doors?site=works").await.text, olive.page("/doors").await] {
         assert_eq!(read_links(&console, "#building-switch [aria-current]"), ["/doors?site=works"]);
         assert_eq!(read_links(&console, "#lockdown-link a"), ["/doors/lockdown?site=works"]);
-        assert_eq!(read_texts(&console, "#lockdown-link .place"), ["The Works"]);
+        assert!(read_texts(&console, "h1")[0].ends_with("The Works"));
     }
+    let without_switch = olive.page("/my-work").await;
+    assert_eq!(read_texts(&without_switch, "#lockdown-link .place"), ["The Works"]);
+    assert_eq!(read_links(&without_switch, "#lockdown-link a"), ["/doors/lockdown?site=works"]);
     let of_one_building = navigate(&with_choice(&company.wendy), "/doors").await;
     assert_eq!(of_one_building.status, 200, "the tower is not hers");
     assert!(read_links(&of_one_building.text, "#building-switch a").is_empty());
