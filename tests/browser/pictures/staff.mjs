@@ -110,7 +110,7 @@ export default {
   group: { as: "rita", at: group },
   search: { as: "rita", at: "/visits", steps: search, of: "dialog[open]" },
   visit: { as: "rita", at: visitInside },
-  "visitor-log": { as: "rita", at: "/visits?tab=today", height: 480 },
+  "visitor-log": { as: "rita", at: "/visits?day=today", height: 480 },
   tablet: { as: "tablet", at: "/kiosk", of: "body", height: 900 },
 
   "open-door": { as: "gus", at: "/doors/hq/lock-orion", height: 480 },
