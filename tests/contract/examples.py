@@ -173,6 +173,8 @@ def use_visits(call):
     call("exportPersonalData", person=ANNA)
     call("previewErasure", person=ANNA.upper())
     call("searchBuildings", text="Vera")
+    call("find", text="Vera")
+    call("showResourceRights", kind="person", name=ANNA)
     call("changeFlowSettings", {"values": {"agreement_text": "Be careful", "id_check": "reception"}}, namespace="spalla", name="visitor")
     guest = call("registerAtKiosk", {"visitor": {"name": "Walt Walk-in"}, "host": "Anna Host"})["token"]
     until("the visitor has to sign", lambda: call("showGuestVisit", token=guest)["agreement"])

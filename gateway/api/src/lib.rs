@@ -16,6 +16,7 @@ mod time;
 
 pub mod access;
 pub mod devices;
+pub mod find;
 pub mod flows;
 pub mod mesh;
 pub mod people;
@@ -45,9 +46,11 @@ pub const DOCUMENTS_BODY_SIZE_MAX: usize = spalla_shared::flow::document::FILE_L
 
 /// All endpoints of a gateway. SCIM is a standard of its own, and not among them.
 pub fn gateway_endpoints() -> impl Iterator<Item = &'static Declaration> + Clone {
+    const FIND_ENDPOINTS: &[&[&Declaration]] = &[find::ENDPOINTS];
     let subjects = [
         access::ENDPOINTS,
         devices::ENDPOINTS,
+        FIND_ENDPOINTS,
         flows::ENDPOINTS,
         mesh::ENDPOINTS,
         people::ENDPOINTS,

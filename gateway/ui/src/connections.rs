@@ -2,7 +2,9 @@
 
 use super::access::editor::Typed;
 use super::client::Client;
+use super::connector_categories::{CATEGORIES, OTHER, category};
 use super::error::ApiRefusal;
+use super::forms::given;
 use super::resource_forms::{Chosen, Draft, Subject};
 use super::{PageError, Ui, segment, settings};
 use axum::Router;
@@ -19,19 +21,6 @@ use spalla_api::systems::connections::{
 use spalla_api::systems::connectors::ListConnectors;
 use spalla_api::systems::secrets::ShowSecret;
 use spalla_api::{ErrorCode, PageQuery};
-
-/// The connectors of the library, by what their systems are for.
-const CATEGORIES: [(&str, &[&str]); 8] = [
-    ("doors", &["biostar", "gallagher", "hikvision", "kisi", "uhppote", "unifi-access", "zkteco"]),
-    ("calendars", &["caldav", "google-calendar", "microsoft-calendar"]),
-    ("people", &["active-directory", "bamboohr", "ldap", "scim", "successfactors", "workday"]),
-    ("chat", &["matrix", "slack", "slack-direct", "teams", "teams-direct", "twilio", "whatsapp"]),
-    ("tickets", &["jira", "roundup", "servicenow", "zammad", "zendesk"]),
-    ("business", &["dataverse", "erpnext", "google-sheets", "odata", "odoo", "s4hana", "snipeit", "tryton"]),
-    ("time", &["deputy", "ukg"]),
-    ("vehicles", &["geotab", "samsara", "traccar"]),
-];
-const OTHER: &str = "other";
 
 pub fn routes() -> Router<Ui> {
     Router::new()
@@ -111,14 +100,7 @@ struct Catalogue {
 /// Without a connector, the page offers all of the library.
 async fn new(client: Client, Query(catalogue): Query<Catalogue>, Query(chosen): Query<Chosen>) -> Result<Response, PageError> {
     if !catalogue.connector.is_empty() {
-        // The names that the ready flows call.
-        let name = match category(&catalogue.connector) {
-            "calendars" => "calendar",
-            "people" => "hrms",
-            "tickets" => "tickets",
-            _ => &catalogue.connector,
-        };
-        let form = json!({ "connector": catalogue.connector, "name": name });
+        let form = json!({ "connector": catalogue.connector, "name": given(&chosen.name) });
         return Draft::new(Subject::Connections, form).with_login(&chosen.login).show(&client, chosen.is_yaml()).await;
     }
     let mut all = client.call(ListConnectors { query: PageQuery::default() }).await?.data;
@@ -132,12 +114,8 @@ async fn new(client: Client, Query(catalogue): Query<Catalogue>, Query(chosen): 
     client.page("pages/connection_new.html", values).await
 }
 
-fn category(connector: &str) -> &'static str {
-    CATEGORIES.iter().find(|(_, connectors)| connectors.contains(&connector)).map_or(OTHER, |(name, _)| name)
-}
-
 async fn add(client: Client, Form(typed): Form<Typed>) -> Result<Response, PageError> {
-    Draft::new(Subject::Connections, json!({ "connector": typed.text("connector") }))
+    Draft::new(Subject::Connections, json!({ "connector": typed.text("connector"), "name": given(&typed.text("name")) }))
         .with_login(&typed.text("login"))
         .submit(&client, &typed)
         .await

@@ -1,16 +1,19 @@
 //! Devices: their states, messages and logins, and new devices that want to be admitted.
 
+use super::access::editor::{exists, free_name, readable_name_of};
 use super::client::Client;
 use super::door_modes::DoorModes;
+use super::error::ApiRefusal;
 use super::form_responses::At;
-use super::{PageError, Ui, device_activity, device_codes, device_editor, device_move, device_parameters, device_secret, segment};
+use super::{
+    PageError, Ui, device_activity, device_codes, device_editor, device_move, device_parameters, device_secret, segment, translations,
+};
 use axum::Router;
 use axum::extract::{Form, Path, Query};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
 use serde::Deserialize;
 use serde_json::{Value, json};
-use spalla_api::PageQuery;
 use spalla_api::devices::commissioning::CheckDevice;
 use spalla_api::devices::declared::{AddDevice, ChangeDeviceLogin, NewDevice, ShowDevice};
 use spalla_api::devices::installation::{DeviceType, ListDeviceTypes};
@@ -18,7 +21,10 @@ use spalla_api::devices::list::{DeviceQuery, ListDevices};
 use spalla_api::devices::proposals::{AdmitDevice, AdmitRequest, ListDeviceProposals};
 use spalla_api::resources::apply::ListResources;
 use spalla_api::resources::library::{LibraryQuery, ListLibrary};
+use spalla_api::{ErrorCode, PageQuery};
+use spalla_shared::id::DeviceId;
 use spalla_shared::resource::Direction;
+use spalla_shared::topic::is_level;
 use std::collections::BTreeMap;
 
 /// Devices on one page.
@@ -55,6 +61,7 @@ async fn list(client: Client, Query(query): Query<ListQuery>) -> Result<Response
         site: optional(&query.site),
         search: Some(query.search.clone()),
         online: optional(&query.online).map(|online| online == "yes"),
+        states: true,
         limit: Some(PAGE_LEN),
         after: query.after,
         ..DeviceQuery::default()
@@ -63,7 +70,10 @@ async fn list(client: Client, Query(query): Query<ListQuery>) -> Result<Response
     let proposals = client.call_optional(ListDeviceProposals { query: PageQuery::default() }).await;
     let proposals = proposals.map(|found| found.data).unwrap_or_default();
     let tests = device_activity::tests_by_profile(&client, &devices.data).await;
+    let types = client.call_if_served(ListDeviceTypes { query: PageQuery::default() }).await?.map(|types| types.data).unwrap_or_default();
+    let types: BTreeMap<String, DeviceType> = types.into_iter().map(|kind| (kind.name.clone(), kind)).collect();
     let values = json!({
+        "types": types,
         "devices": devices, "tests": tests, "proposals": proposals, "search": query.search, "online": query.online, "chosen_site": query.site,
     });
     client.page("pages/devices.html", values).await
@@ -160,8 +170,16 @@ async fn new_page(client: &Client, form: &DeviceForm, problem: Option<Value>) ->
 }
 
 async fn add(client: Client, Form(form): Form<DeviceForm>) -> Result<Response, PageError> {
-    let (site, name) = (form.site.trim(), form.name.trim());
+    let site = form.site.trim();
     let fields = parameters(&client, chosen_type(&client, &form).await?.as_ref(), &form).await;
+    if !device_parameters::are_complete(&fields) {
+        return new_page(&client, &form, None).await;
+    }
+    let name = match choose_name(&client, &form).await {
+        Ok(name) => name,
+        Err(refusal) if refusal.status == 401 => return Err(refusal.into()),
+        Err(refusal) => return new_page(&client, &form, Some(refusal.problem())).await,
+    };
     let body = NewDevice {
         id: format!("{site}/{name}"),
         profile: optional(&form.profile),
@@ -173,21 +191,29 @@ async fn add(client: Client, Form(form): Form<DeviceForm>) -> Result<Response, P
         bridge: device_parameters::bridge(&fields, "profile"),
         ..NewDevice::default()
     };
-    if name.is_empty() || name.contains(|letter: char| letter.is_whitespace() || "/+#$".contains(letter)) {
-        let problem = format!("“{name}” cannot be a short name; use no spaces and none of the characters / + # $");
-        return new_page(&client, &form, Some(json!(problem))).await;
-    }
-    if client.call(ShowDevice { site: site.into(), name: name.into() }).await.is_ok() {
-        return new_page(&client, &form, Some(json!(format!("{site}/{name} exists already; choose another short name")))).await;
-    }
-    if !device_parameters::are_complete(&fields) {
-        return new_page(&client, &form, None).await;
-    }
     match client.call(AddDevice { body }).await {
-        Ok(added) => device_page(&client, site, name, json!(added.data)).await,
+        Ok(added) => device_page(&client, site, &name, json!(added.data)).await,
         Err(refusal) if refusal.status == 401 => Err(refusal.into()),
         Err(refusal) => new_page(&client, &form, Some(refusal.problem())).await,
     }
+}
+
+/// The name that a link or a program has given, or else a free one from the title. Adding a device that exists would replace its password.
+async fn choose_name(client: &Client, form: &DeviceForm) -> Result<String, ApiRefusal> {
+    let site = form.site.trim();
+    let refuse = |key: &str| ApiRefusal::new(ErrorCode::Invalid, translations::text(&client.language, key, &[]));
+    let Some(name) = optional(&form.name) else {
+        let title = optional(&form.title).ok_or_else(|| refuse("setup-why-name"))?;
+        let id = free_name(client, "device", &format!("{site}/{}", readable_name_of(&title))).await?;
+        return Ok(DeviceId::new(&id).name().to_owned());
+    };
+    if !is_level(&name) || name.contains(char::is_whitespace) {
+        return Err(refuse("door-why-name"));
+    }
+    if exists(client, "device", &format!("{site}/{name}")).await? {
+        return Err(refuse("device-why-taken"));
+    }
+    Ok(name)
 }
 
 async fn operate(client: Client, Path((site, name, action)): Path<(String, String, String)>) -> Result<Response, PageError> {

@@ -26,6 +26,7 @@ mod change_over;
 pub mod client;
 mod concurrent_edits;
 mod connections;
+mod connector_categories;
 mod csv_file;
 mod deletion;
 mod desk_equipment;
@@ -92,6 +93,7 @@ mod resource_forms;
 mod right_to_left;
 mod rotas;
 mod scan;
+mod search;
 mod sentences;
 pub mod session;
 mod settings;
@@ -118,6 +120,7 @@ mod work_mail;
 mod work_roll_calls;
 mod work_titles;
 
+pub use access::editor::name_of;
 pub use error::{ApiRefusal, PageError};
 pub use spalla_api::segment;
 pub use visitor_languages::add_languages;
@@ -208,6 +211,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(resource_forms::routes())
         .merge(rotas::routes())
         .merge(scan::routes())
+        .merge(search::routes())
         .merge(settings::routes())
         .merge(setup::routes())
         .merge(site_editor::routes())

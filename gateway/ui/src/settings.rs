@@ -15,7 +15,7 @@ use spalla_api::people::single_sign_on::ShowLoginWays;
 use spalla_api::people::tokens::ListTokens;
 use spalla_api::records::history::ShowHistory;
 use spalla_api::resources::apply::AppliedResources;
-use spalla_api::resources::declarations::{ListDocuments, ShowResource};
+use spalla_api::resources::declarations::{ListDocuments, ShowResource, ShowResourceRights};
 use spalla_api::resources::pending_changes::{ChangeEffect, ListPendingChanges, PendingChangeRow, PendingResource};
 use spalla_api::resources::policies::ListPolicies;
 use spalla_api::{PageQuery, Time};
@@ -63,8 +63,13 @@ async fn page(
     problem: Option<Value>,
     checked: Option<AppliedResources>,
 ) -> Result<Response, PageError> {
+    let may_save = match edited {
+        Some((kind, name, _)) => may_change(client, kind, Some(name), &[]).await?,
+        None => true,
+    };
     let edited = edited.map(|(kind, name, version)| json!({ "kind": kind, "name": name, "version": version }));
-    client.page("pages/settings_text.html", json!({ "text": text, "problem": problem, "checked": checked, "edited": edited })).await
+    let values = json!({ "text": text, "problem": problem, "checked": checked, "edited": edited, "may_save": may_save });
+    client.page("pages/settings_text.html", values).await
 }
 
 /// What the API refuses is left out: people who see one site only get little.
@@ -98,6 +103,18 @@ async fn overview(client: &Client) -> Result<Response, PageError> {
 /// A declared resource, as `apply` accepts it.
 pub async fn document(client: &Client, kind: &str, name: &str) -> Result<Value, ApiRefusal> {
     Ok(client.call(ShowResource { kind: kind.into(), name: name.into() }).await?.document.data)
+}
+
+/// Whether a page may offer to save or delete the resource. For one that is not declared, and at an older gateway, the person must have
+/// all permissions in `to_add`.
+pub async fn may_change(client: &Client, kind: &str, name: Option<&str>, to_add: &[Verb]) -> Result<bool, ApiRefusal> {
+    if let Some(name) = name
+        && let Ok(rights) = client.call_optional(ShowResourceRights { kind: kind.into(), name: name.into() }).await
+    {
+        return Ok(rights.data.may_change);
+    }
+    let permissions = client.me().await?.permissions;
+    Ok(to_add.iter().all(|verb| permissions.contains(verb)))
 }
 
 /// Empty if the resource cannot be read.

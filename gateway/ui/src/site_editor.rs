@@ -1,7 +1,7 @@
 //! Title, time zone and address of a building, also of one that is not declared yet.
 
 use super::client::Client;
-use super::{PageError, Ui, concurrent_edits, segment};
+use super::{PageError, Ui, concurrent_edits, segment, settings};
 use axum::Router;
 use axum::extract::{Form, Path};
 use axum::response::{IntoResponse, Redirect, Response};
@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use spalla_api::devices::sites::{Building, BuildingChange, ChangeBuilding, ShowBuilding};
 use spalla_shared::resource::Site;
+use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
 
 /// The first parts of the names of time zones that stand for places. The others are abbreviations, and names from before 1993.
@@ -46,8 +47,11 @@ async fn page(client: &Client, site: &str, refused: Option<(Value, Value)>) -> R
     let building = client.call(ShowBuilding { site: site.into() }).await?.data;
     let (form, problem) = refused.unwrap_or_else(|| (json!(BuildingForm::of(&building)), Value::Null));
     let zones = time_zones(building.time_zone.as_deref());
-    let values =
-        json!({ "building": building, "form": form, "problem": problem, "zones": zones, "address_len_max": Site::ADDRESS_LEN_MAX });
+    let may_save = settings::may_change(client, "site", Some(site), &[Verb::Devices]).await?;
+    let values = json!({
+        "building": building, "form": form, "problem": problem, "zones": zones, "address_len_max": Site::ADDRESS_LEN_MAX,
+        "may_save": may_save,
+    });
     client.page("pages/building.html", values).await
 }
 

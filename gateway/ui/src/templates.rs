@@ -105,6 +105,7 @@ fn load() -> Environment<'static> {
     environment.add_filter("plain", |text: Value| plain(&text.to_string()));
     environment.add_filter("skip_reason", |problem: &str| spalla_api::stored_sentences::read_skip_reason(problem));
     environment.add_test("comparable", spalla_api::names::is_comparable);
+    environment.add_test("found_by", |text: &str, typed: &str| spalla_api::names::Search::new(typed).finds(text));
     environment.add_filter("initials", initials);
     environment.add_filter("site_name", site_name);
     environment.add_filter("role_name", role_name);

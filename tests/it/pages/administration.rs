@@ -179,6 +179,10 @@ async fn a_device_and_a_connection_are_added(olga: &Browser) {
     let added = olga.submit("/devices/new", "/devices/new", &device).await;
     assert!(added.location.starts_with("/devices/hq/door?shown=") && added.text.contains("Side door"), "{added:?}");
     assert!(olga.submit("/devices/new", "/devices/new", &device).await.text.contains("exists already"));
+    for (title, name) in [("Door", "door-2"), ("Вход", "vkhod"), ("Вход", "vkhod-2")] {
+        let titled = olga.submit("/devices/new", "/devices/new", &[("site", "hq"), ("profile", "room-lock"), ("title", title)]).await;
+        assert!(titled.location.starts_with(&format!("/devices/hq/{name}?shown=")), "{titled:?}");
+    }
     let rotated = olga.submit("/devices/hq/door", "/devices/hq/door/rotate", &[]).await;
     assert_ne!(between(&added.text, "<dl class=\"facts\">", "</dl>"), between(&rotated.text, "<dl class=\"facts\">", "</dl>"));
 

@@ -29,6 +29,7 @@ mod released_routes;
 mod requests;
 mod roles;
 mod running_flows;
+mod search;
 mod settings;
 mod setup;
 mod visits;

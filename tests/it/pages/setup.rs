@@ -53,7 +53,7 @@ async fn a_door_is_added_once(olga: &Browser) {
     assert!(added.text.contains("value=\"shelly-front-door\"") && added.text.contains("data-value=\"port\""), "{}", added.text);
     assert!(!added.text.contains("value=\"wired\""), "cutting the power does not open this strike");
     assert_eq!(declared(olga, "device/hq%2Ffront-door-reader").await["opens"], "hq/front-door");
-    assert!(olga.submit(page, page, &door).await.text.contains("A device in this building has this short name."));
+    assert!(olga.submit(page, page, &door).await.text.contains("A door in this building has this name."));
 
     let connect = "/doors/hq/front-door/connect?setup=yes";
     assert!(!olga.page(connect).await.contains("data-value=\"password\""));

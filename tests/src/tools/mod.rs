@@ -23,6 +23,7 @@ mod readings;
 mod reconcile;
 mod report;
 mod restart;
+mod search;
 mod sites;
 mod speed;
 pub mod upgrade;
@@ -54,6 +55,7 @@ enum Tool {
     Readings(readings::Args),
     Reconcile(reconcile::Args),
     Restart(restart::Args),
+    Search(search::Args),
     Sites(sites::Args),
     Speed(speed::Args),
     Upgrade(upgrade::Args),
@@ -87,6 +89,7 @@ pub fn run() -> Option<ExitCode> {
         Tool::Readings(args) => readings::run(args, report),
         Tool::Reconcile(args) => block_on(reconcile::run(args, report)),
         Tool::Restart(args) => block_on(restart::run(args, report)),
+        Tool::Search(args) => block_on_one_thread(search::run(args, report)),
         Tool::Sites(args) => block_on(sites::run(args, report)),
         Tool::Speed(args) => speed::run(args, report),
         Tool::Upgrade(args) => return Some(upgrade::run(args)),

@@ -36,6 +36,9 @@ pub struct DeviceType {
     /// The titles of its events, by name. A title can be empty.
     #[serde(default)]
     pub events: BTreeMap<String, String>,
+    /// The units of its readings, by property.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub units: BTreeMap<String, String>,
     /// The commands that an emergency plan can send to it.
     #[serde(default)]
     pub outputs: Vec<String>,

@@ -6,8 +6,10 @@ use crate::operation::Operation;
 use crate::{ApiError, Page, PageQuery, Read, Scope, endpoints};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use spalla_shared::verb::Verb;
+use utoipa::ToSchema;
 
 endpoints! {
     /// One declared resource as a document for `apply`, without its password. The header `ETag` contains its version.
@@ -24,6 +26,19 @@ endpoints! {
         access: Needs(Verb::View, Scope::Any),
     }
 
+    /// What the caller may do with a declared resource.
+    ShowResourceRights {
+        route: GET "/api/v1/resources/{kind}/{name}/rights",
+        path: {
+            /// As for the resource itself, but not `flow`
+            kind: String,
+            name: String,
+        },
+        response: Read<ResourceRights>,
+        errors: { 404: "No such resource" },
+        access: Needs(Verb::View, Scope::Any),
+    }
+
     /// All declared resources of one kind as documents for `apply`, in the order of their names.
     ListDocuments {
         route: GET "/api/v1/resources/{kind}",
@@ -35,6 +50,12 @@ endpoints! {
         response: Page<Value>,
         access: Needs(Verb::View, Scope::Mesh),
     }
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct ResourceRights {
+    /// The caller has the permissions to declare it as it is, and to delete it. Some changes need further ones.
+    pub may_change: bool,
 }
 
 #[derive(Clone, Debug)]

@@ -12,7 +12,7 @@ use axum::routing::get;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use spalla_shared::verb::Verb;
-use spalla_ui::{PageError, Ui};
+use spalla_ui::{PageError, Ui, name_of};
 
 pub fn routes() -> Router<Ui> {
     Router::new().route("/rollouts", get(list).post(start))
@@ -47,7 +47,12 @@ impl Typed {
 
     /// JSON is also YAML.
     fn documents(&self) -> String {
-        let (name, title) = (self.one("name").trim(), self.one("title").trim());
+        let title = self.one("title").trim();
+        // As in the forms of a gateway, so that a rollout replaces what has this title there.
+        let name = match self.one("name").trim() {
+            "" => name_of(title),
+            posted => posted.to_owned(),
+        };
         match self.one("tab") {
             "role" => format!("{:#}", json!({ "kind": "role", "name": name, "title": title, "allows": self.all("allows") })),
             "holidays" => format!("{:#}", json!({ "kind": "holiday-calendar", "name": name, "title": title, "holidays": self.holidays() })),

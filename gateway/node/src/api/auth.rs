@@ -125,6 +125,18 @@ impl Principal {
         })
     }
 
+    /// Whether the declaration of an endpoint admits the caller, for a handler that includes the answer of another. Records no refusal.
+    pub fn may_call<E: Endpoint>(&self, app: &App) -> bool {
+        let state = app.group.state().read();
+        // Without a path, a permission for one site is needed for all.
+        let has = |verb: Verb, scope: Scope| self.decide(&state, verb, &place(scope, "", "")).is_ok();
+        match E::DECLARATION.access {
+            Access::Needs(verb, scope) => has(verb, scope),
+            Access::NeedsEither(verb, other, scope) => has(verb, scope) || has(other, scope),
+            Access::LoggedIn | Access::Handler | Access::Public => true,
+        }
+    }
+
     /// For something that only people do, such as votes.
     pub fn require_person(&self) -> Result<&PersonId, ApiError> {
         let message = || format!("{} is not a person; log in with `spalla login`", self.actor);

@@ -10,6 +10,7 @@ mod auth;
 mod cloud_requests;
 pub mod devices;
 pub mod field_values;
+mod find;
 pub mod flows;
 mod group_selection;
 pub mod mesh;
@@ -147,6 +148,7 @@ fn routes() -> Routes {
     let subjects = [
         access::routes(),
         devices::routes(),
+        find::routes(),
         flows::routes(),
         mesh::routes(),
         people::routes(),

@@ -16,6 +16,7 @@ use spalla_api::access::badges::{ListCardReaders, PresentedCardQuery, ShowPresen
 use spalla_api::content::Yaml;
 use spalla_api::devices::list::{DeviceQuery, ListDevices};
 use spalla_shared::card_format::{CardFormat, CardFormats, FORMATS_MAX, formats_of_frame};
+use spalla_shared::verb::Verb;
 use std::collections::BTreeMap;
 
 /// The fields of the form: those of the rows, `requires_pin`, `opens` (empty: the door of the reader stays) and `opened`.
@@ -128,12 +129,17 @@ async fn page(client: &Client, place: &Place, typed: Option<FormatForm>, answer:
     let mut form = typed.unwrap_or_else(|| FormatForm::of(&document));
     form.rows.resize_with((form.rows.len() + usize::from(answer.has_empty_row)).clamp(1, FORMATS_MAX), Row::default);
     let (fault_row, fault) = answer.fault.unzip();
+    let (kind, name) = match &place.name {
+        Some(reader) => ("device", format!("{}/{reader}", place.site)),
+        None => ("site", place.site.clone()),
+    };
+    let may_save = settings::may_change(client, kind, Some(name.as_str()), &[Verb::Devices]).await?;
     let values = json!({
         "doors": doors, "readers": readers, "learning": answer.learning, "is_unsaved": answer.is_unsaved,
         "site": place.site, "reader": place.name, "back": place.address(), "problem": answer.problem,
         "title": title.as_ref().or(place.name.as_ref()).unwrap_or(&place.site),
         "form": { "rows": form.rows, "requires_pin": form.requires_pin, "opens": form.opens, "opened": form.opened },
-        "has_room": form.rows.len() < FORMATS_MAX, "fault": fault, "fault_row": fault_row,
+        "has_room": form.rows.len() < FORMATS_MAX, "fault": fault, "fault_row": fault_row, "may_save": may_save,
     });
     client.page("pages/card_format.html", values).await
 }

@@ -196,10 +196,27 @@ pub fn name_of(title: &str) -> String {
     format!("{stem}-{}", digest(&lower).chars().take(8).collect::<String>()).trim_start_matches('-').to_owned()
 }
 
-/// For names that people type into devices and commands. Two titles can have the same one, so the form needs a field for another.
+/// For names that people type into devices and commands. Two titles can have the same one: see [`numbered_names`].
 pub fn readable_name_of(title: &str) -> String {
     let stem: String = transliterate(title).1.chars().take(STEM_LEN_MAX).collect();
     if stem.is_empty() { name_of(title) } else { stem.trim_end_matches('-').to_owned() }
+}
+
+/// The names that a new resource can have, in the order of preference: `door`, `door-2`, `door-3` …
+pub fn numbered_names(stem: &str) -> Vec<String> {
+    const NUMBER_MAX: usize = 999;
+    let numbered = (2..=NUMBER_MAX).map(|number| format!("{stem}-{number}"));
+    std::iter::once(stem.to_owned()).chain(numbered).collect()
+}
+
+/// The first of [`numbered_names`] that no resource of this kind has.
+pub async fn free_name(client: &Client, kind: &str, stem: &str) -> Result<String, ApiRefusal> {
+    for name in numbered_names(stem) {
+        if !exists(client, kind, &name).await? {
+            return Ok(name);
+        }
+    }
+    Err(ApiRefusal::new(spalla_api::ErrorCode::Conflict, crate::translations::text(&client.language, "form-why-taken", &[])))
 }
 
 /// The title in small letters, and its words in ASCII with hyphens between them.

@@ -1,9 +1,10 @@
 //! The name of a new door, and the types of its lock and reader.
 
 use super::connection::{self, Outcome};
-use crate::access::editor::{Typed, readable_name_of};
+use crate::access::editor::{Typed, numbered_names, readable_name_of};
 use crate::client::Client;
 use crate::device_parameters::{self, Building, Parameter};
+use crate::error::ApiRefusal;
 use crate::forms::given;
 use crate::setup::steps::{self, Guide, Step};
 use crate::{PageError, Ui, translations};
@@ -81,7 +82,7 @@ impl DoorForm {
             (has_format && form.card_format().is_none(), "encoding", "format-why-encoding"),
             (form.card_format().is_some_and(|format| format.check().is_err()), "encoding", "format-why-no-facility"),
             (form.title.is_empty(), "title", "setup-why-name"),
-            (!form.name.is_empty() && (!is_level(&form.name) || form.name.contains(char::is_whitespace)), "name", "door-why-name"),
+            (!form.name.is_empty() && (!is_level(&form.name) || form.name.contains(char::is_whitespace)), "title", "door-why-name"),
             (form.connection.as_deref() == Some(""), "connection", "door-why-system"),
             (door.is_none(), "profile", "door-why-type"),
             (reader.is_none() && !form.reader.is_empty(), "reader", "door-why-type"),
@@ -103,22 +104,19 @@ impl DoorForm {
 async fn add(client: Client, Query(guide): Query<Guide>, Form(typed): Form<Typed>) -> Result<Response, PageError> {
     let building = Building::read(&client, &typed.text("site")).await;
     let mut form = DoorForm::read(&typed, &connection::types(&client).await?, &building);
-    let (site, name) = (form.site.clone(), given(&form.name).unwrap_or_else(|| readable_name_of(&form.title)));
-    let reader = given(&form.reader).map(|_| format!("{name}-reader"));
     if !form.why.is_empty() {
         return page(&client, &guide, &form, Value::Null).await;
     }
-    // Adding a device that exists would replace its password.
-    for name in [Some(&name), reader.as_ref()].into_iter().flatten() {
-        match client.call(ShowDevice { site: site.clone(), name: name.clone() }).await {
-            Err(refusal) if refusal.status == 404 => {}
-            Err(refusal) => return page(&client, &guide, &form, steps::problem(refusal)?).await,
-            Ok(_) => {
-                form.why.insert("name", "door-why-taken");
-                return page(&client, &guide, &form, Value::Null).await;
-            }
+    let name = match choose_name(&client, &form).await {
+        Ok(Some(name)) => name,
+        Ok(None) => {
+            form.why.insert("title", "door-why-taken");
+            return page(&client, &guide, &form, Value::Null).await;
         }
-    }
+        Err(refusal) => return page(&client, &guide, &form, steps::problem(refusal)?).await,
+    };
+    let site = form.site.clone();
+    let reader = given(&form.reader).map(|_| format!("{name}-reader"));
     let id = format!("{site}/{name}");
     let body = NewDevice {
         id: id.clone(),
@@ -156,4 +154,32 @@ async fn add(client: Client, Query(guide): Query<Guide>, Form(typed): Form<Typed
         }
     }
     connection::page(&client, &guide, &(site, name), outcome).await
+}
+
+/// A name that is free for the door and its reader: adding a device that exists would replace its password. `None`: the posted name is
+/// taken, or a door has this title already, and a guard could not tell the two apart.
+async fn choose_name(client: &Client, form: &DoorForm) -> Result<Option<String>, ApiRefusal> {
+    let names = match given(&form.name) {
+        Some(posted) => vec![posted],
+        None => numbered_names(&readable_name_of(&form.title)),
+    };
+    for name in names {
+        if let Some(title) = read_title(client, &form.site, &name).await? {
+            if title.to_lowercase() == form.title.to_lowercase() {
+                return Ok(None);
+            }
+        } else if form.reader.is_empty() || read_title(client, &form.site, &format!("{name}-reader")).await?.is_none() {
+            return Ok(Some(name));
+        }
+    }
+    Ok(None)
+}
+
+/// `None`: there is no such device.
+async fn read_title(client: &Client, site: &str, name: &str) -> Result<Option<String>, ApiRefusal> {
+    match client.call(ShowDevice { site: site.into(), name: name.into() }).await {
+        Ok(device) => Ok(Some(device.data.title)),
+        Err(refusal) if refusal.status == 404 => Ok(None),
+        Err(refusal) => Err(refusal),
+    }
 }

@@ -8,10 +8,11 @@ use super::field::{Reasons, set};
 use super::layout::{self, Layout};
 use super::subject::Subject;
 use super::{emergency_plan, lookups, plan_preview, register};
-use crate::access::editor::{Typed, exists, name_of};
+use crate::access::editor::{Typed, exists, free_name, name_of, readable_name_of};
 use crate::client::Client;
 use crate::error::ApiRefusal;
-use crate::{PageError, segment, settings, translations};
+use crate::forms::given;
+use crate::{PageError, connector_categories, segment, settings, translations};
 use axum::response::{IntoResponse, Redirect, Response};
 use serde_json::{Value, json};
 use spalla_api::ErrorCode;
@@ -86,7 +87,8 @@ impl Draft {
 
     pub async fn show(mut self, client: &Client, as_yaml: bool) -> Result<Response, PageError> {
         if as_yaml {
-            let name = self.name.clone().unwrap_or_else(|| self.name_from(self.form["name"].as_str().unwrap_or("new")));
+            let name =
+                self.name.clone().unwrap_or_else(|| self.name_from(self.form["name"].as_str().or(self.usual_name()).unwrap_or("new")));
             self.text = Some(spalla_shared::yaml::text(&self.subject.fold(self.form.clone(), &name)));
         }
         if self.is_saved && self.subject.part().is_none() && self.subject != Subject::Connections {
@@ -152,7 +154,7 @@ impl Draft {
         let name = match &self.name {
             Some(name) if subject == Subject::EmergencyPlans => emergency_plan::name_at_site(&self.form, name),
             Some(name) => name.clone(),
-            None if subject == Subject::Connections => typed.text("name"),
+            None if subject == Subject::Connections => self.choose_connection_name(client, typed).await?,
             None => self.name_from(&typed.text("title")),
         };
         let mut secret = self.check(client, layout, typed, &name).await?;
@@ -265,10 +267,7 @@ impl Draft {
                     self.problem = Some(json!(text("access-changed-meanwhile")));
                 }
                 None if self.text.is_some() => self.problem = Some(json!(text("form-why-taken"))),
-                None => {
-                    let field = if self.subject == Subject::Connections { "name" } else { "title" };
-                    self.reasons.insert(field.into(), text("form-why-taken"));
-                }
+                None => drop(self.reasons.insert("title".into(), text("form-why-taken"))),
             }
             return;
         }
@@ -287,6 +286,24 @@ impl Draft {
         }
     }
 
+    /// The name that was posted; else the one that the ready flows call, while it is free; else one from the title.
+    async fn choose_connection_name(&self, client: &Client, typed: &Typed) -> Result<String, ApiRefusal> {
+        if let Some(posted) = given(&typed.text("name")) {
+            return Ok(posted);
+        }
+        let usual = self.usual_name().unwrap_or_default();
+        let stem = match given(&typed.text("title")) {
+            Some(title) if exists(client, "connection", usual).await? => readable_name_of(&title),
+            _ => usual.to_owned(),
+        };
+        free_name(client, "connection", &stem).await
+    }
+
+    /// Of a connection.
+    fn usual_name(&self) -> Option<&str> {
+        self.form["connector"].as_str().map(connector_categories::usual_name)
+    }
+
     fn name_from(&self, title: &str) -> String {
         match self.subject {
             Subject::Rooms => format!("{}{}", Area::ROOM_PREFIX, name_of(title)),
@@ -298,6 +315,7 @@ impl Draft {
 
     async fn page(&self, client: &Client, layout: &Layout) -> Result<Response, PageError> {
         let Self { subject, name, form, reasons, .. } = self;
+        let may_save = settings::may_change(client, subject.kind(), name.as_deref(), subject.permissions()).await?;
         let sections = layout.sections.iter().filter(|(_, fields)| !fields.is_empty()).map(|(section, fields)| {
             json!({ "name": section, "fields": fields.iter().map(|field| field.show(form, reasons)).collect::<Vec<_>>() })
         });
@@ -305,7 +323,7 @@ impl Draft {
             "subject": subject, "kind": subject.kind(), "list": subject.address(), "action": subject.form_address(name.as_deref()),
             "name": name, "version": self.version, "is_saved": self.is_saved, "is_part": subject.part().is_some(), "form": form,
             "title": lookups::shown_title(form), "sections": sections.collect::<Vec<_>>(), "text": self.text, "reasons": reasons,
-            "problem": self.problem, "connector": layout.connector, "permission": subject.permission(), "secret": null,
+            "problem": self.problem, "connector": layout.connector, "may_save": may_save, "secret": null,
             "preview": self.preview,
             "login": layout.login.map(|login| json!({ "name": login.name(), "fields": login.fields() })),
         });

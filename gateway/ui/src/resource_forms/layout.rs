@@ -75,7 +75,7 @@ impl Layout {
                 let mut found = find_connector(client, form["connector"].as_str().unwrap_or_default()).await?;
                 let chosen = chosen_login(&found, form, is_new);
                 found.secret_slot = chosen.authentication.is_some().then(|| chosen.name.clone());
-                let sections = connection(client, &found, is_new).await?;
+                let sections = connection(client, &found).await?;
                 (login, connector) = (Login::of(&found.name, &chosen), Some(found));
                 sections
             }
@@ -249,9 +249,8 @@ fn webhook(title: Field, sites: Vec<Choice>) -> Vec<(&'static str, Vec<Field>)> 
     ]
 }
 
-async fn connection(client: &Client, connector: &ConnectorRow, is_new: bool) -> Result<Vec<(&'static str, Vec<Field>)>, ApiRefusal> {
+async fn connection(client: &Client, connector: &ConnectorRow) -> Result<Vec<(&'static str, Vec<Field>)>, ApiRefusal> {
     let mut main = vec![Field::at("/title", Text)];
-    main.extend(is_new.then(|| Field::at("/name", Text).required()));
     let (mut optional, mut more) = (Vec::new(), Vec::new());
     for parameter in &connector.parameters {
         let field = Field::new(format!("parameter-{}", parameter.name), format!("/parameters/{}", escape(&parameter.name)), Text);

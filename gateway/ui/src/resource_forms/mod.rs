@@ -23,7 +23,7 @@ pub use subject::Subject;
 
 use crate::access::editor::Typed;
 use crate::client::Client;
-use crate::{PageError, Ui, translations};
+use crate::{PageError, Ui, settings, translations};
 use axum::Router;
 use axum::extract::{Form, Query};
 use axum::http::header;
@@ -42,7 +42,7 @@ use spalla_api::systems::webhooks::ListWebhooks;
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub struct Chosen {
-    name: String,
+    pub name: String,
     tab: String,
     example: String,
     /// Of a connection.
@@ -101,8 +101,9 @@ async fn list(subject: Subject, client: Client) -> Result<Response, PageError> {
     let areas =
         if matches!(subject, Subject::Areas) { client.all(|after| ListAreas { query: query(after) }).await?.data } else { Vec::new() };
     let unconfirmed: Vec<String> = areas.into_iter().filter(|area| area.awaits_confirmation).map(|area| area.name).collect();
+    let may_change = settings::may_change(&client, subject.kind(), None, subject.permissions()).await?;
     let mut values = json!({
-        "subject": subject, "list": subject.address(), "rows": rows, "doors": doors, "permission": subject.permission(),
+        "subject": subject, "list": subject.address(), "rows": rows, "doors": doors, "may_change": may_change,
         "unconfirmed": unconfirmed,
     });
     if subject == Subject::EmergencyPlans {

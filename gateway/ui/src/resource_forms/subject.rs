@@ -62,14 +62,15 @@ impl Subject {
         }
     }
 
-    /// To save it.
-    pub fn permission(self) -> Verb {
+    /// To add one.
+    pub fn permissions(self) -> &'static [Verb] {
         match self {
-            Self::Areas | Self::Rooms | Self::Parking | Self::Printers | Self::Monitors => Verb::Devices,
-            Self::Registers | Self::VisitKinds | Self::EmergencyPlans => Verb::Flows,
-            Self::Roles | Self::Policies => Verb::People,
-            Self::Webhooks | Self::Clients | Self::Connections => Verb::Connections,
-            Self::SingleSignOn | Self::Backups => Verb::Mesh,
+            Self::Areas | Self::Rooms | Self::Parking | Self::Printers | Self::Monitors => &[Verb::Devices],
+            Self::Registers | Self::VisitKinds => &[Verb::Flows],
+            Self::EmergencyPlans => &[Verb::Flows, Verb::Open, Verb::Lockdown],
+            Self::Roles | Self::Policies => &[Verb::People],
+            Self::Webhooks | Self::Clients | Self::Connections => &[Verb::Connections],
+            Self::SingleSignOn | Self::Backups => &[Verb::Mesh],
         }
     }
 

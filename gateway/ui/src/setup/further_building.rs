@@ -1,7 +1,7 @@
 //! Declares a further building, and shows the command with which its gateway joins.
 
 use super::steps;
-use crate::access::editor::readable_name_of;
+use crate::access::editor::{numbered_names, readable_name_of};
 use crate::client::Client;
 use crate::forms::given;
 use crate::site_editor::time_zones;
@@ -68,15 +68,23 @@ async fn page(client: &Client, form: &BuildingForm, outcome: Value) -> Result<Re
 
 async fn add(client: Client, Query(existing): Query<Existing>, Form(form): Form<BuildingForm>) -> Result<Response, PageError> {
     let progress = steps::progress(&client).await?;
-    let (name, host) = (given(&form.name).unwrap_or_else(|| readable_name_of(&form.title)), form.host.trim());
+    let host = form.host.trim();
+    let others: Vec<_> =
+        progress.buildings.iter().filter(|known| known.has_gateway || existing.site.as_ref() != Some(&known.name)).collect();
+    let is_free = |name: &String| others.iter().all(|known| known.name != *name);
+    let names = match given(&form.name).or_else(|| existing.site.clone()) {
+        Some(name) => vec![name],
+        None => numbered_names(&readable_name_of(&form.title)),
+    };
+    let name = names.into_iter().find(is_free).unwrap_or_default();
+    let has_namesake = others.iter().any(|known| known.title.to_lowercase() == form.title.trim().to_lowercase());
     let mut why = BTreeMap::new();
     if form.title.trim().is_empty() {
         why.insert("title", "setup-why-name");
-    }
-    if !is_name(&name) || !is_plain(&name) {
-        why.insert("name", "building-why-name");
-    } else if progress.buildings.iter().any(|known| known.name == name && (known.has_gateway || existing.site.as_ref() != Some(&name))) {
-        why.insert("name", "building-why-taken");
+    } else if name.is_empty() || has_namesake {
+        why.insert("title", "building-why-taken");
+    } else if !is_name(&name) || !is_plain(&name) {
+        why.insert("title", "building-why-name");
     }
     if !is_plain(host) && host.parse::<IpAddr>().is_err() {
         why.insert("host", "building-why-host");

@@ -9,6 +9,7 @@ use spalla_api::access::badges::{
     BadgeChange, BadgeRefusal, BadgeRow, CardReader, GiveBadge, ListBadges, ListCardReaders, NewBadge, PresentedCard, ReaderStatus,
     SetBadgeState, ShowPresentedCard,
 };
+use spalla_api::find::MatchingBadge;
 use spalla_api::people::card_list;
 use spalla_api::{ApiError, Data, ErrorCode, Page, Read};
 use spalla_broker::clock::wall_now;
@@ -17,11 +18,12 @@ use spalla_engine::core::local_time;
 use spalla_engine::people::badges::lookup::{self, Standing};
 use spalla_shared::card_format::NUMBER_LEN_MAX;
 use spalla_shared::device::PRESENTED;
-use spalla_shared::id::DeviceId;
+use spalla_shared::id::{DeviceId, PersonId};
 use spalla_shared::resource::{Badge, BadgeKind, BadgeState, Device, Resource};
 use spalla_shared::time::Timestamp;
 use spalla_shared::time_zone::WallTime;
 use spalla_shared::verb::Verb;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 const UNFIT_READERS_MAX: usize = 3;
@@ -57,6 +59,26 @@ pub(crate) fn rows(state: &State, person: &str, now: Timestamp) -> Vec<BadgeRow>
         id: id.to_string(),
     };
     lookup::of_person(state, person).into_iter().map(row).collect()
+}
+
+/// The cards and number plates with this number, as the lists of their holders have them.
+pub(in crate::api) fn find_by_number(app: &App, number: &str) -> Vec<MatchingBadge> {
+    let now = app.group.time_of_day().now;
+    let state = app.group.state().read();
+    let mut found = Vec::new();
+    for id in [BadgeKind::Card, BadgeKind::Plate].into_iter().filter_map(|kind| kind.id_of(number)) {
+        let mut holders: BTreeSet<PersonId> = lookup::holders(&state, &id, now).into_iter().collect();
+        // Also the person who has lost it, or has left.
+        holders.extend(lookup::find(&state, &id, now).and_then(|claim| claim.holder));
+        for person in holders.iter().filter_map(|holder| state.person(holder.as_str())) {
+            for badge in rows(&state, person.id.as_str(), now) {
+                if badge.id == *id {
+                    found.push(MatchingBadge { holder: person.id.to_string(), holder_name: person.name.to_string(), badge });
+                }
+            }
+        }
+    }
+    found
 }
 
 async fn give(app: App, principal: Principal, GiveBadge { person, body }: GiveBadge) -> Result<Data<BadgeChange>, ApiError> {

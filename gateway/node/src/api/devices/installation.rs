@@ -67,12 +67,15 @@ fn describe(profile: &Profile) -> (String, DeviceType) {
         choices: parameter.choices.iter().map(ToString::to_string).collect(),
     });
     let events = profile.capabilities.iter().flat_map(|capability| &capability.events);
+    let properties = profile.capabilities.iter().flat_map(|capability| &capability.state);
+    let units = properties.filter_map(|(name, property)| Some((name.to_string(), property.unit.as_deref()?.to_owned())));
     let described = DeviceType {
         name: profile.name.to_string(),
         title: if profile.title.is_empty() { &profile.name } else { &profile.title }.to_string(),
         is_door: profile.is_door(),
         is_reader: profile.declares_event(PRESENTED),
         events: events.map(|(name, event)| (name.to_string(), event.title.as_deref().unwrap_or_default().to_owned())).collect(),
+        units: units.collect(),
         outputs: outputs(profile),
         stays_locked_without_power: profile.stays_locked_without_power(),
         parameters: parameters.collect(),

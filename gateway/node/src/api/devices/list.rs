@@ -23,7 +23,7 @@ pub fn routes() -> Routes {
     Routes::default().serve(list)
 }
 
-async fn list(app: App, principal: Principal, ListDevices { query }: ListDevices) -> Result<Page<DeviceRow>, ApiError> {
+pub async fn list(app: App, principal: Principal, ListDevices { query }: ListDevices) -> Result<Page<DeviceRow>, ApiError> {
     let (raft_group, device_group) = match query.group {
         Some(group) if group == "mesh" || group.starts_with("site:") => (Some(group), None),
         group => (None, group),

@@ -18,7 +18,7 @@ pub fn routes() -> Routes {
     Routes::default().serve(list).serve(held_roles)
 }
 
-async fn list(app: App, principal: Principal, ListPeople { query }: ListPeople) -> Result<Page<PersonRow>, ApiError> {
+pub async fn list(app: App, principal: Principal, ListPeople { query }: ListPeople) -> Result<Page<PersonRow>, ApiError> {
     let search = query.search.as_deref().map(Search::new);
     if query.awaits_login.is_some() {
         principal.require(&app, Verb::People, &Place::Everywhere)?;

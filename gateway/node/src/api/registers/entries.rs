@@ -3,11 +3,12 @@
 use super::list;
 use super::rights::{Right, Seen};
 use super::rows::Rows;
-use super::selection::{self, Found, Selection};
+use super::selection::{self, Found, Selection, Sought};
 use crate::api::access::visits::rows::recipient_name;
 use crate::api::pagination::{self, TimeKey};
 use crate::api::{App, Routes};
 use crate::auth::Principal;
+use spalla_api::find::MatchingEntry;
 use spalla_api::registers::entries::{Board, BoardColumn, EntryDetails, EntryRow, ListEntries, ShowBoard, ShowEntry};
 use spalla_api::{ApiError, Page, Read};
 use spalla_consensus::GroupRef;
@@ -47,6 +48,27 @@ async fn list(app: App, principal: Principal, ListEntries { name, query }: ListE
         without_sites: selection::sites_missing(&app, &selection.filter),
         ..pagination::page(&app, found.iter().map(|found| rows.row(found)).collect(), total, next)
     })
+}
+
+/// The newest open entries with this text, in all registers that the caller sees.
+pub fn find_entries(app: &App, principal: &Principal, text: &str, limit: usize) -> Result<Page<MatchingEntry>, ApiError> {
+    let mesh = app.group.state().read();
+    let registers: Vec<Seen> = mesh.declared_registers().values().filter_map(|register| Seen::of(&mesh, principal, register)).collect();
+    let sought = Sought::new(text)?;
+    let mut matches: Vec<(&Seen, Found)> = Vec::new();
+    for seen in &registers {
+        let filter = selection::filter_for(app, seen, None, (None, None), &sought)?;
+        matches.extend(selection::open(app, &filter).into_iter().map(|found| (seen, found)));
+    }
+    let total = matches.len();
+    let newest = pagination::first_sorted(matches, limit, |(_, one), (_, other)| other.position().cmp(&one.position()));
+    let mut rows = Vec::new();
+    for (seen, found) in newest {
+        let entry = Rows::new(app, &seen.register).row(&found);
+        rows.push(MatchingEntry { register_title: seen.register.label().to_owned(), entry });
+    }
+    let without_sites = app.sites_missing(|site| registers.iter().any(|seen| seen.sites.contains(site)));
+    Ok(Page { without_sites, ..pagination::page(app, rows, total, None) })
 }
 
 async fn board(app: App, principal: Principal, ShowBoard { name, query }: ShowBoard) -> Result<Read<Board>, ApiError> {

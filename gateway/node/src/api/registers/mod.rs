@@ -11,7 +11,7 @@ mod rows;
 mod selection;
 
 use super::Routes;
-pub(super) use entries::sees_file;
+pub(super) use entries::{find_entries, sees_file};
 pub(super) use figures::Count;
 pub(super) use list::{count_running_entries, running_entries};
 pub(super) use rights::sees_any;

@@ -12,8 +12,8 @@ use crate::auth::Principal;
 use axum::http::{HeaderMap, HeaderName, header};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
-use spalla_api::resources::declarations::{ListDocuments, ShowResource, VersionedDocument};
-use spalla_api::{ApiError, ErrorCode, Page};
+use spalla_api::resources::declarations::{ListDocuments, ResourceRights, ShowResource, ShowResourceRights, VersionedDocument};
+use spalla_api::{ApiError, ErrorCode, Page, Read};
 use spalla_engine::declare::export::{document, documents};
 use spalla_engine::declare::kinds::permission_to_read;
 use spalla_shared::resource::{Resource, ResourceKey, ResourceKind};
@@ -41,7 +41,7 @@ const LISTED_KINDS: [&str; 18] = [
 ];
 
 pub fn routes() -> Routes {
-    Routes::default().serve(show).serve(list)
+    Routes::default().serve(show).serve(rights).serve(list)
 }
 
 async fn list(app: App, principal: Principal, ListDocuments { kind, query }: ListDocuments) -> Result<Page<Value>, ApiError> {
@@ -70,6 +70,23 @@ async fn show(app: App, principal: Principal, ShowResource { kind, name }: ShowR
     let declared = document(&app.group.state().read(), &kind, &name);
     let declared = declared.ok_or_else(|| ApiError::not_found(format!("{kind} `{name}` is not declared")))?;
     Ok(VersionedDocument { version: Some(etag(&declared)), document: app.read(declared) })
+}
+
+async fn rights(
+    app: App,
+    mut principal: Principal,
+    ShowResourceRights { kind, name }: ShowResourceRights,
+) -> Result<Read<ResourceRights>, ApiError> {
+    let not_found = || ApiError::not_found(format!("{kind} `{name}` is not declared"));
+    let resource = ResourceKey::new(ResourceKind::parse(&kind).ok_or_else(not_found)?, name.as_str());
+    if let Some((verb, place)) = permission_to_read(&resource) {
+        principal.require(&app, verb, &place)?;
+    }
+    let state = app.group.state().read();
+    let declared = state.declared(&resource).ok_or_else(not_found)?;
+    // A question is no attempt.
+    principal.records_refusals = false;
+    Ok(app.read(ResourceRights { may_change: principal.require_declaration(&app, &state, &declared).is_ok() }))
 }
 
 /// The versions that a request requires, from its headers `If-Match` and `If-None-Match`.

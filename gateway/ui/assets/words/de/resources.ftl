@@ -326,8 +326,6 @@ done-secret-after-approval = Eine zweite Person muss diese Änderung freigeben. 
 
 ## Connections
 
-form-connections-name = Kurzname
-form-connections-name-hint = Kleinbuchstaben, Ziffern und Bindestriche. Abläufe verwenden ihn; er lässt sich nicht ändern.
 form-any-section-feeds = Regelmäßig lesen
 form-any-section-more-roles = Rollen aus dessen Gruppen
 form-any-roles = Rollen der Gruppen

@@ -77,7 +77,6 @@ setup-has-tablets = { $count ->
 
 # Its steps
 setup-why-name = Geben Sie einen Namen ein.
-setup-short-name-hint = Bleibt er leer, wird er aus dem Namen gebildet. Er lässt sich später nicht ändern.
 setup-organisation-name = Name Ihrer Organisation
 setup-mail-test = Beim Speichern geht eine Testnachricht an { $address }.
 done-setup-mail-sent = Gespeichert. Der Mailserver hat eine Testnachricht an Sie angenommen.
@@ -129,7 +128,7 @@ building-host = Adresse seines Rechners
 building-host-hint = IP-Adresse oder Hostname, unter dem die anderen Gateways ihn erreichen.
 building-why-host = Geben Sie eine IP-Adresse oder einen Hostnamen ein, ohne Port.
 building-why-name = Verwenden Sie Buchstaben von a bis z, Ziffern und Bindestriche, und beginnen Sie mit einem Buchstaben oder einer Ziffer.
-building-why-taken = Ein anderes Gebäude hat diesen Kurznamen. Geben Sie einen anderen ein.
+building-why-taken = Ein anderes Gebäude hat diesen Namen.
 building-show-command = Befehl zeigen
 building-join-run = Diesen Befehl ausführen
 building-join-run-help = Führen Sie ihn auf dem Rechner und in dem Ordner aus, in dem Sie das erste Gateway angelegt haben: Der Schlüssel, der neue Gateways signiert, verlässt diesen Rechner nie. Der Befehl gilt einmal, bis { $until }.
@@ -156,7 +155,7 @@ door-new-add = Tür anlegen
 door-new-others = Sensoren, Kameras und weitere Leser:
 door-new-manual = Unterstützte Schlösser und Leser
 door-why-name = Verwenden Sie keine Leerzeichen und keines der Zeichen / + # $
-door-why-taken = Ein Gerät in diesem Gebäude hat diesen Kurznamen. Geben Sie einen anderen ein.
+door-why-taken = Eine Tür in diesem Gebäude hat diesen Namen.
 door-why-type = Wählen Sie einen Typ aus der Liste.
 door-why-parameter = Dieser Typ braucht diesen Wert. Sie finden ihn in den Einstellungen des Geräts.
 door-reader-title = Leser an { $door }

@@ -326,8 +326,6 @@ done-secret-after-approval = A second person has to approve this change. The sec
 
 ## Connections
 
-form-connections-name = Short name
-form-connections-name-hint = Lower-case letters, digits and dashes. Flows use it, and it cannot be changed.
 form-any-section-feeds = Read regularly
 form-any-section-more-roles = Roles from its groups
 form-any-roles = Roles of groups

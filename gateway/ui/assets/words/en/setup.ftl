@@ -77,7 +77,6 @@ setup-has-tablets = { $count ->
 
 # Its steps
 setup-why-name = Enter a name.
-setup-short-name-hint = Made from the name if you leave it empty. It cannot be changed later.
 setup-organisation-name = Name of your organisation
 setup-mail-test = Saving sends a test message to { $address }.
 done-setup-mail-sent = Saved. The mail server has accepted a test message to you.
@@ -129,7 +128,7 @@ building-host = Address of its machine
 building-host-hint = The IP address or host name at which the other gateways reach it.
 building-why-host = Enter an IP address or a host name, without a port.
 building-why-name = Use letters from a to z, digits and hyphens, and begin with a letter or a digit.
-building-why-taken = Another building has this short name. Enter a different one.
+building-why-taken = Another building has this name.
 building-show-command = Show the command
 building-join-run = Run this command
 building-join-run-help = Run it on the machine and in the folder where you created the first gateway: the key that signs new gateways never leaves that machine. It works once, until { $until }.
@@ -156,7 +155,7 @@ door-new-add = Add the door
 door-new-others = Sensors, cameras and further readers:
 door-new-manual = Supported locks and readers
 door-why-name = Use no spaces, and none of the characters / + # $
-door-why-taken = A device in this building has this short name. Enter a different one.
+door-why-taken = A door in this building has this name.
 door-why-type = Choose a type from the list.
 door-why-parameter = This type needs this value. You find it in the settings of the device.
 door-reader-title = Reader at { $door }

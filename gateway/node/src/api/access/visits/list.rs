@@ -18,7 +18,7 @@ pub fn routes() -> Routes {
     Routes::default().serve(list).serve(show)
 }
 
-async fn list(app: App, principal: Principal, ListVisits { query }: ListVisits) -> Result<Page<VisitRow>, ApiError> {
+pub async fn list(app: App, principal: Principal, ListVisits { query }: ListVisits) -> Result<Page<VisitRow>, ApiError> {
     let rights = Rights::of(&app, &principal);
     let limit = pagination::limit(query.limit);
     let Selection { ids, next, total, totals } = selection::select(&app, &rights, query, Some(limit)).await?;

@@ -13,7 +13,7 @@ pub(crate) mod input;
 mod kinds;
 mod kiosk;
 mod kiosk_hosts;
-mod list;
+pub(in crate::api) mod list;
 pub(in crate::api) mod namesakes;
 mod photos;
 mod printing;
