@@ -1,0 +1,24 @@
+## Die Suche nach allem
+
+find-title = Suche
+find-keys = Strg K
+find-hint = Name, Kennzeichen, Tür oder Seite
+find-results = Ergebnisse
+find-count = { $count ->
+    [one] 1 Ergebnis
+   *[other] { $count } Ergebnisse
+}
+find-nothing = Nichts gefunden.
+find-failed = Die Suche ist fehlgeschlagen. Drücken Sie die Eingabetaste, um sie zu wiederholen, oder laden Sie die Seite neu.
+find-old-gateway = Dieses Gateway ist zu alt für die Suche, daher werden nur Seiten gefunden. Suchen Sie in den Listen.
+find-actions = Aktionen
+find-pages = Seiten und Einstellungen
+find-entries = Offene Einträge
+find-devices = Türen und Geräte
+find-further = Weiter suchen
+find-check-in = { $name } einchecken
+find-check-out = { $name } auschecken
+find-all-people = Alle { $count } Personen
+find-more = Weitere Ergebnisse
+find-all-visits = In allen Besuchen, auch früheren
+find-in-help = Im Handbuch
