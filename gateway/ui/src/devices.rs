@@ -3,6 +3,7 @@
 use super::access::editor::{exists, free_name, readable_name_of};
 use super::client::Client;
 use super::door_modes::DoorModes;
+use super::doors::DoorState;
 use super::error::ApiRefusal;
 use super::form_responses::At;
 use super::{
@@ -72,8 +73,10 @@ async fn list(client: Client, Query(query): Query<ListQuery>) -> Result<Response
     let tests = device_activity::tests_by_profile(&client, &devices.data).await;
     let types = client.call_if_served(ListDeviceTypes { query: PageQuery::default() }).await?.map(|types| types.data).unwrap_or_default();
     let types: BTreeMap<String, DeviceType> = types.into_iter().map(|kind| (kind.name.clone(), kind)).collect();
+    let doors = devices.data.iter().filter(|device| device.is_door);
+    let door_states: BTreeMap<String, DoorState> = doors.map(|door| (door.id.to_string(), DoorState::of(door))).collect();
     let values = json!({
-        "types": types,
+        "types": types, "door_states": door_states,
         "devices": devices, "tests": tests, "proposals": proposals, "search": query.search, "online": query.online, "chosen_site": query.site,
     });
     client.page("pages/devices.html", values).await

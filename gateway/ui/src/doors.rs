@@ -187,7 +187,7 @@ async fn show(client: Client, Path((site, name)): Path<(String, String)>, Query(
 /// What a door shows people. An old state is never shown as the current one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-enum DoorState {
+pub enum DoorState {
     Offline,
     /// Its contact reports that it is open.
     Open,
@@ -204,7 +204,7 @@ enum DoorState {
 
 impl DoorState {
     /// `door` was read with its states.
-    fn of(door: &DeviceRow) -> Self {
+    pub fn of(door: &DeviceRow) -> Self {
         if !door.online {
             return if door.is_gateway_silent { Self::Unknown } else { Self::Offline };
         }

@@ -57,7 +57,7 @@ async fn the_search_finds_what_the_lists_show() {
 
     assert!(Browser::log_in(api, "reception").await.page("/find?text=vera").await.contains("Check in Vera Quill"));
     assert!(!Browser::log_in(api, "auditor").await.page("/find?text=vera").await.contains("Check in Vera Quill"));
-    assert!(operator.page("/find?text=mail+server").await.contains("href=\"/settings/mail\""));
+    assert!(read_links(&operator.page("/find?text=mail+server").await).contains("/settings/mail"));
     for text in [String::new(), "q".repeat(201)] {
         assert_eq!(operator.api.get(&format!("/find?text={text}")).await.status, 400);
         operator.page(&format!("/find?text={text}")).await;

@@ -60,11 +60,12 @@ addEventListener("keydown", (event) => {
   const { target } = event;
   const next = event.key && !event.repeat && !event.metaKey ? characters(event) : null;
   if (!next || !currentForm()) return;
-  if (!american) before = target instanceof HTMLInputElement || target instanceof HTMLTextAreaElement ? { field: target, value: target.value } : null;
+  const isInField = target instanceof HTMLInputElement || target instanceof HTMLTextAreaElement;
+  if (!american) before = isInField ? { field: target, value: target.value } : null;
   typed = (typed + next[0]).slice(0, LENGTH_MAX);
   american = (american + next[1]).slice(0, LENGTH_MAX);
   // Outside a field, also the line end of a code that is no document presses nothing. The page for passes needs such codes.
-  if (DOCUMENT.test(reading()) || (!before && /\S{8}/.test(typed) && !document.querySelector("code-scanner"))) {
+  if (DOCUMENT.test(reading()) || (!before && !isInField && /\S{8}/.test(typed) && !document.querySelector("code-scanner"))) {
     event.preventDefault();
     event.stopImmediatePropagation();
   }

@@ -78,3 +78,4 @@ done-connection-added = Die Verbindung ist gespeichert. Testen Sie sie jetzt.
 done-feed-run = Das System wird gelesen.
 done-feed-confirm = Die Entfernungen sind wirksam.
 connections-suggested = Vorschläge
+connection-name-in-flows = Name in Abläufen

@@ -3,7 +3,6 @@ resources-monitors = Überwachung
 resources-monitors-short = Grenzen für Messwerte und ihre Kurven
 resources-monitors-help = Eine Überwachung schickt jemanden, wenn Messwerte außerhalb ihrer Grenzen liegen oder ein Sensor schweigt.
 resources-monitors-new = Neue Überwachung
-settings-group-readings = Messwerte
 monitors-none = Es gibt noch keine Überwachung.
 monitor-lacks-flow = Das Team einer Überwachung erhält eine einfache Aufgabe. Für Eskalation und Freigabe von Ware schalten Sie „Abweichung einer Überwachung“ ein.
 monitor-state-fine = In Ordnung

@@ -2,6 +2,7 @@
 
 settings-group-company = Unternehmen
 settings-group-places = Orte
+settings-group-processes = Prozesse
 settings-group-security = Rechte und Anmeldung
 settings-group-systems = Andere Systeme
 settings-on = Ein
@@ -43,7 +44,6 @@ resources-backups = Sicherungen
 resources-backups-short = Jeden Tag eine Kopie von allem
 resources-backups-help = Jedes Gateway sichert die Einstellungen, Personen, Besuche und Aufzeichnungen, die es hat, und behält die neuesten Kopien. Bei mehr als drei Gebäuden braucht die Wiederherstellung eine Sicherung aus jedem.
 resources-export = Exportieren
-resources-none = Hier gibt es noch nichts.
 resources-column-doors = Türen
 resources-column-building = Gebäude
 resources-column-rules = Besondere Regeln

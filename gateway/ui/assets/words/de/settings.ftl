@@ -75,7 +75,6 @@ mail-remove = Mailserver entfernen
 mail-remove-help = Auch das Passwort wird gelöscht. Nur Gateways mit einem Server in ihrer Konfigurationsdatei senden dann noch E-Mails.
 done-mail-saved = Gespeichert. Senden Sie eine Testnachricht, um zu sehen, ob es funktioniert.
 building-name = Name
-building-name-hint = Wird statt „{ $name }“ angezeigt.
 building-zone = Zeitzone
 building-zone-choose = Zeitzone wählen
 building-zone-hint = Gilt für Besuche, Zeitpläne und alle Uhrzeiten auf den Seiten.

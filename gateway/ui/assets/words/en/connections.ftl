@@ -78,3 +78,4 @@ done-connection-added = The connection is saved. Test it now.
 done-feed-run = The system is being read.
 done-feed-confirm = The removals have taken effect.
 connections-suggested = Suggestions
+connection-name-in-flows = Name in flows

@@ -3,7 +3,6 @@ resources-monitors = Monitors
 resources-monitors-short = Limits for readings, and their curves
 resources-monitors-help = A monitor sends somebody when readings are out of their limits, or a sensor is silent.
 resources-monitors-new = New monitor
-settings-group-readings = Readings
 monitors-none = There are no monitors yet.
 monitor-lacks-flow = The team of a monitor gets a plain work item. For escalation and the release of goods, switch on “Excursion of a monitor”.
 monitor-state-fine = Fine

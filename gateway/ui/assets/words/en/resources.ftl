@@ -2,6 +2,7 @@
 
 settings-group-company = Company
 settings-group-places = Places
+settings-group-processes = Processes
 settings-group-security = Permissions and logins
 settings-group-systems = Other systems
 settings-on = On
@@ -43,7 +44,6 @@ resources-backups = Backups
 resources-backups-short = A copy of everything, each day
 resources-backups-help = Each gateway saves the settings, people, visits and records that it has, and keeps the newest copies. With more than three buildings, a restore needs a backup from each.
 resources-export = Export
-resources-none = There is nothing here yet.
 resources-column-doors = Doors
 resources-column-building = Building
 resources-column-rules = Special rules

@@ -75,7 +75,6 @@ mail-remove = Remove mail server
 mail-remove-help = The password is deleted too. Only gateways with a server in their configuration file still send mail.
 done-mail-saved = Saved. Send a test message to see whether it works.
 building-name = Name
-building-name-hint = People see this instead of “{ $name }”.
 building-zone = Time zone
 building-zone-choose = Choose a time zone
 building-zone-hint = Visits, schedules and all times on pages use it.
