@@ -11,7 +11,7 @@ after(() => gateway?.stop());
 
 // The first two files come from pages, and the last one from the API.
 for (const [address, name, content, missing] of [
-  ["/people/olga@example.com", /^personal-data\.json$/, /olga@example\.com/, "/devices/soho/nemo"],
+  ["/people/olga@example.com?tab=details", /^personal-data\.json$/, /olga@example\.com/, "/devices/soho/nemo"],
   ["/reports", /\.csv$/, /,/, "/devices/soho/nemo"],
   ["/visits", /^visits\.csv$/, /host/i, "/api/v1/people/nemo"],
 ]) {

@@ -223,7 +223,7 @@ test("a call for help reaches the guard and the warden with name and door, until
   for (const person of ["gus", "wanda"]) await company.mailbox.read(`${person}@acme.example`, /Nina Park needs help\. Last door: West gate/);
   await gus.locator("#next-action", { hasText: "Find Nina Park" }).waitFor();
   await gus.locator(".alarm-bar", { hasText: "Nina Park, West gate" }).waitFor();
-  await gus.locator(".emergency-bar", { hasText: "1 missing" }).waitFor();
+  await gus.locator(".emergency-bar", { hasText: "1 needs help" }).waitFor();
   await wanda.locator(".alarm-bar[data-title='Needs help']").waitFor();
   await shoot(nina, "needs-help");
   await evacuateWithPlant(["hq", BRANCHES[0]]);
@@ -250,7 +250,7 @@ test("the screens are the same with 3 and with 20 buildings", async () => {
 
 test("the control centre has the same bar and table", async () => {
   await centre.open("/fleet");
-  await centre.locator(".emergency-bar", { hasText: /Headquarters.*1 missing.*\+1 building/s }).waitFor({ timeout: 60_000 });
+  await centre.locator(".emergency-bar", { hasText: /Headquarters.*1 to find.*\+1 building/s }).waitFor({ timeout: 60_000 });
   await centre.reload();
   await shoot(centre, "centre");
   assert.match(await centre.locator(".situation tbody tr").first().innerText(), /Headquarters[^]*2\/3\s+1\/11\s+1/);

@@ -65,7 +65,7 @@ async function readHrms() {
 
 test("a dismissal in the HRMS ends every access, and the person's page shows which building has confirmed it", async () => {
   await provide({ phoneNumbers: [{ value: "+44 20 1" }] });
-  await page.open(`/people/${DANA}`);
+  await page.open(`/people/${DANA}?tab=details`);
   const sources = await page.innerText("#sources");
   for (const line of [/Dana Dunn\s+connection hrms/, /\+44 20 1\s+identity provider/, /7001\s+form, file or import/, /Employees\s+by hand/]) {
     assert.match(sources, line);
@@ -101,7 +101,7 @@ test("an answer that dismisses everybody asks first, and a rehire in the HRMS op
   await page.shows("People whom the other system reports as deactivated: 9", TIME);
   await page.save("question");
   await page.open("/people/clerk0@enterprise.example");
-  assert.ok(await page.isVisible("form[action$='/leave']"));
+  assert.match(await page.innerText("#person-state"), /Active/);
   dismissed.clear();
   await readHrms();
   await until("the question is gone", async () => (await page.reload(), !(await page.isVisible("form[action$='/confirm']"))), TIME);
@@ -117,6 +117,7 @@ test("a building that is cut off cannot deactivate, says so, and blocks the pers
     await Promise.all([olive.waitForURL(/shown=/, { timeout: TIME }), olive.locator("form[action$='/leave']").evaluate((form) => form.submit())]);
     assert.match(await olive.innerText("main"), /The person may still have access/);
     await olive.save("cut-off");
+    await olive.press("Stop access…");
     await olive.fill("#block_reason", "Dismissed");
     await olive.locator("form[action='/blocks'] button").click();
     await olive.waitForURL(/done=/);

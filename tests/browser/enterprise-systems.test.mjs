@@ -104,7 +104,7 @@ before(async () => {
   await addTwilio(page, base, twilio);
   await connect("scim", { name: "hrms", "parameter-url": url, "secret-token": "test" }, "people");
   await page.shows("10 records", TIME);
-  await page.open(`/people/${DANA}`);
+  await page.open(`/people/${DANA}?tab=edit`);
   await page.fill("#cards", "123-4567");
   await page.press("Save");
   await page.waitForURL(/done=/);
@@ -194,7 +194,7 @@ test("the badge of a visit from the calendar opens the doors of both systems, an
 test("a dismissal in the HRMS ends access in both systems, and the person's page shows each confirmation", async () => {
   const pulses = reader.pulses;
   await controller("down", { down: false });
-  await page.open(`/people/${DANA}`);
+  await page.open(`/people/${DANA}?tab=access`);
   await showsIn("#systems", /Hikvision[^]*Confirmed/);
   assert.equal(await lobbyOpens(CARD), true);
   // The door may still be open for the visitor.
@@ -205,7 +205,7 @@ test("a dismissal in the HRMS ends access in both systems, and the person's page
   await page.open("/connections/hrms");
   await page.press("Read now");
   await page.waitForURL(/done=/);
-  await page.open(`/people/${DANA}`);
+  await page.open(`/people/${DANA}?tab=access`);
   await showsIn("#systems", /Its doors may still open[^]*Removal pending/);
   await showsIn("#systems-warning", /The doors of Hikvision may still open/);
   await page.follow(/Hikvision/, page.locator("#systems"));
@@ -213,6 +213,7 @@ test("a dismissal in the HRMS ends access in both systems, and the person's page
   await page.save("system");
   await controller("down", { down: false });
   await page.follow("Dana Dunn");
+  await page.follow("Access", page.locator("#person-tabs"));
   await showsIn("#systems", /Removal confirmed/);
   await showsIn("#revocations", /Confirmed/);
   await page.save("dismissed");

@@ -161,7 +161,7 @@ test("the night desk lends the nurse a spare card: it is her, with her PIN, and 
   assert.ok(await attempt(PHARMACY, [SPARE], /Admitted: Nora Diaz/));
   assert.ok(!(await attempt(SAFE, [{ card: SPARE.card }, { card: NORA.card }], /Refused: Nora Diaz/)));
   assert.deepEqual(await rollCall(gus, "hospital"), ["Nora Diaz", "Phil Okafor"]);
-  await company.operator.open("/people/nora@hospital.example");
+  await company.operator.open("/people/nora@hospital.example?tab=cards");
   await company.operator.shows("Replaced by a spare card");
   await company.operator.save("badges");
 

@@ -146,16 +146,18 @@ test("the next export needs no choices, although a spreadsheet has dropped its z
 });
 
 test("the page of a person has their attributes, certificates and photo", async () => {
-  await page.open("/people/000101");
+  await page.open("/people/000101?tab=edit");
   assert.equal(await page.getByLabel("rn-license", { exact: true }).inputValue(), "2040-03-31");
   await page.setInputFiles("#photo", { name: "nina.png", mimeType: "image/png", buffer: PIXEL });
   await page.press("Upload the photo");
   await staff.saved();
+  await page.follow("Edit");
   await page.getByLabel("Shift", { exact: true }).fill("Day");
   await page.press("Save");
   await until("the shift has changed", async () => /Shift\s+Day/.test(await page.innerText("#sources")));
   await until("the photo is shown", () => page.locator("img.person-photo").evaluate((image) => image.naturalWidth === 1));
   await page.save("person");
+  await page.follow("Edit");
   await page.press("Remove the photo");
   await page.locator("img.person-photo").waitFor({ state: "detached" });
   assert.equal(await staff.verdict(ICU, "Nina Reyes", "2028-01-18T03:00"), "no rule");

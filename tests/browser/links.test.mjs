@@ -173,11 +173,15 @@ test("the pages of a visitor from the invitation to the exit, and those of links
 });
 
 test("pages that answer a form", async () => {
+  // Deleting the rule takes a door from somebody, so its form asks first.
+  await demo.declare(`{ kind: person, id: kai@example.com, name: Kai Key, cards: [ "880011" ] }`);
+  await demo.declare("{ kind: access-rule, name: workshop, title: Workshop, people: [ kai@example.com ], doors: [ hq/lock-orion ] }");
   const pages = [
     await readers.tablet.send("/kiosk?step=register", { name: "Kim Kiosk", host: "Anna Host" }),
     await readers.tablet.read({ address: "/kiosk/welcome", language: "de" }),
     await readers.olga.send("/people/import", { file: "Name,E-mail\nNina New,nina@example.com\n" }),
     await readers.olga.send("/access/holidays", { calendar: "closed" }, /hq\/holidays/),
+    await readers.olga.send("/access/rules/workshop", {}, /delete/),
     await readers.anna.send("/requests/new?flow=spalla%2Fmaterial-pass", { "field.site": "hq", "field.carrier": "anna@example.com" }),
     await readers.wanda.send("/muster/hq", {}, /finish/),
     ...(await readers.wanda.walk({ starts: ["/muster/hq/reports"], to: /reports/ })),

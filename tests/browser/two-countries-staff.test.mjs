@@ -71,11 +71,6 @@ async function addCalendar(title, building, holiday, date, isYearly = false) {
   await page.save("calendars");
 }
 
-async function confirm(who, name) {
-  await who.getByRole("button", { name }).first().click({ delay: 1_300 });
-  await who.waitForURL(/done=/);
-}
-
 test("each building has its own hours and holidays; IT, cleaners and the night shift have theirs", async () => {
   const [yes, later] = ["Allowed", "Not at this time"];
   for (const [door, name, at, verdict] of [
@@ -100,12 +95,15 @@ test("each building has its own hours and holidays; IT, cleaners and the night s
 test("a lost card and the card of a leaver open nothing in either building, and the new card does", async () => {
   await page.open("/people/ivy@wharfe.example");
   await page.save("person");
-  await confirm(page, /lost/i);
+  await page.press("Stop access…");
+  await page.press(/^Report card .* lost$/);
+  await page.waitForURL(/done=badge-lost/);
   await page.locator("details", { has: page.locator("#number") }).locator("summary").click();
   await page.fill("#number", "7101");
   await page.locator("form", { has: page.locator("#number") }).locator("button").click();
   await page.locator("#badges").getByText("7101").waitFor();
   await page.open("/people/imran@wharfe.example");
+  await page.press("Stop access…");
   await page.locator("form[action$='/leave'] button").click({ delay: 1_300 });
   await page.waitForURL(/done=/);
   for (const [door, guard] of [[SERVERS, gail], [PUNE, sana]]) {
@@ -130,7 +128,7 @@ test("Leeds blocks somebody while it is cut off, and the block outlasts the reun
     company.cut("leeds", false);
   }
   // Pune has the refusal from Leeds, so both are connected again.
-  await sana.open(`/access/passages?place=${SERVERS}&person=Isla&outcome=refused`);
+  await sana.open(`/audit/passages?place=${SERVERS}&person=Isla&outcome=refused`);
   await sana.shows("Blocked in this building", 60_000);
   await staff.show(SERVERS, "7003", /Refused: Isla Ward\s+Blocked/, gail);
 });

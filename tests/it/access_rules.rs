@@ -162,7 +162,7 @@ async fn every_use_of_a_card_is_found_by_its_number(mesh: &Mesh, reader: &Device
     let rows = api.expect(|| ListPassages { query: query.clone() }).await.data;
     assert_eq!(rows.iter().map(|row| (&*row.door.id, row.granted)).collect::<Vec<_>>(), [("hq/store", true)]);
     assert_eq!(json_output(&node.cli(&["access", "passages", "--card", "9999", "--json"]))["total"], 2);
-    let page = Browser::log_in(api, "gina").await.page("/access/passages?card=9999").await;
+    let page = Browser::log_in(api, "gina").await.page("/audit/passages?card=9999").await;
     let found = between(&page, "id=\"passages\"", "</section>");
     assert!(found.contains("is not known at this door") && found.contains("no such user") && !found.contains("Anna"), "{found}");
 }
@@ -180,7 +180,7 @@ async fn a_review_shows_the_last_entry(api: &Api) {
 async fn an_exit_is_not_shown_as_an_admission(api: &Api, reader: &Device) {
     reader.publish_event("presented", &json!({ "card": "1002", "direction": "out" })).await.expect("acknowledged");
     let gina = Browser::log_in(api, "gina").await;
-    until("the exit is listed", async || gina.page("/access/passages?person=ben").await.contains("Let out: Ben Berg").then_some(())).await;
+    until("the exit is listed", async || gina.page("/audit/passages?person=ben").await.contains("Let out: Ben Berg").then_some(())).await;
 }
 
 async fn other_holidays_are_saved_after_a_preview(api: &Api) {

@@ -121,7 +121,8 @@ async fn a_card_from_a_spreadsheet_opens_by_a_rule_is_lost_and_replaced() {
 
     let olga = Browser::log_in(&hq.api, "olga").await;
     let (anna, give) = ("/people/anna%40example.com", "/people/anna%40example.com/badges");
-    let page = until("the mesh has the lost badge", async || Some(olga.page(anna).await).filter(|page| page.contains("Lost"))).await;
+    let cards = format!("{anna}?tab=cards");
+    let page = until("the mesh has the lost badge", async || Some(olga.page(&cards).await).filter(|page| page.contains("Lost"))).await;
     assert!(page.contains("123-4567") && page.contains("Read a card"), "{page}");
     for (data, expected) in [
         (json!({ "bits": "2F623AC", "length": 26 }), "The parity of the card is wrong"),
@@ -180,9 +181,9 @@ async fn spreadsheets_give_no_wrong_cards_and_numbers_are_shown(hq: &Node) {
     olga.submit("/blocks", "/blocks", &[("person", "Jose Muller"), ("block_reason", "Test")]).await;
     assert!(olga.page("/blocks?search=jose+muller").await.contains("José Müller"));
 
-    let shown = async || Some(olga.page("/access/passages").await).filter(|page| page.contains(">123-4572<"));
+    let shown = async || Some(olga.page("/audit/passages").await).filter(|page| page.contains(">123-4572<"));
     assert!(until("the unknown card is listed", shown).await.contains(">123-4567<"));
-    let guard = Browser::log_in(&hq.api, "gus").await.page("/access/passages").await;
+    let guard = Browser::log_in(&hq.api, "gus").await.page("/audit/passages").await;
     assert!(guard.contains("Anna Adler") && !guard.contains(">123-45"), "{guard}");
 }
 

@@ -1,5 +1,6 @@
 //! The badges on the page of a person, and the enrolment of a card at a reader.
 
+use super::access::editor::Typed;
 use super::client::{Client, ROWS_PER_REQUEST};
 use super::error::ApiRefusal;
 use super::forms::given;
@@ -17,6 +18,7 @@ use spalla_api::access::badges::{
 };
 use spalla_api::{Data, PageQuery, Time};
 use spalla_shared::id::DeviceId;
+use spalla_shared::resource::BadgeState;
 
 /// How long the page of an enrolment loads itself again, and after how many seconds.
 const CARD_WAIT_MS: u64 = 120_000;
@@ -26,6 +28,8 @@ pub fn routes() -> Router<Ui> {
     Router::new()
         .route("/people/{person}/badges", post(give))
         .route("/people/{person}/badges/{id}", post(set_state))
+        .route("/people/{person}/suspend", post(suspend_all))
+        .route("/people/{person}/resume", post(resume))
         .route("/people/{person}/pin", post(set_pin))
         .route("/people/{person}/enrol", get(enrol))
 }
@@ -61,6 +65,29 @@ async fn set_state(
     let done = body.state.as_str();
     let change = in_words(&client, client.call(SetBadgeState { person: person.clone(), id, body }).await)?;
     Ok(back(&person, &change, done))
+}
+
+/// For somebody who is on leave. It includes badges that were given after the page was opened.
+async fn suspend_all(client: Client, Path(person): Path<String>) -> Result<Response, PageError> {
+    let badges = client.call(ListBadges { person: person.clone() }).await?.data;
+    for badge in badges.into_iter().filter(|badge| badge.state == BadgeState::Active) {
+        let request = SetBadgeState { person: person.clone(), id: badge.id, body: NewBadgeState { state: BadgeState::Suspended } };
+        in_words(&client, client.call(request).await)?;
+    }
+    Ok(Redirect::to(&format!("/people/{}?done=badge-all-suspended", segment(&person))).into_response())
+}
+
+/// Activates the badges in the fields `badge` if they are still suspended. One that has ended since would otherwise lose its last day.
+async fn resume(client: Client, Path(person): Path<String>, Form(typed): Form<Typed>) -> Result<Response, PageError> {
+    let shown = typed.all("badge");
+    let badges = client.call(ListBadges { person: person.clone() }).await?.data;
+    let mut is_pending = false;
+    for badge in badges.into_iter().filter(|badge| badge.state == BadgeState::Suspended && shown.contains(&badge.id)) {
+        let request = SetBadgeState { person: person.clone(), id: badge.id, body: NewBadgeState { state: BadgeState::Active } };
+        is_pending |= !in_words(&client, client.call(request).await)?.pending.is_empty();
+    }
+    let done = if is_pending { "settings-pending" } else { "badge-resumed" };
+    Ok(Redirect::to(&format!("/people/{}?done={done}", segment(&person))).into_response())
 }
 
 #[derive(Default, Deserialize)]

@@ -78,6 +78,7 @@ mod passkeys;
 mod people;
 mod people_import;
 mod people_invitations;
+mod people_list;
 mod person_pairs;
 mod person_photo;
 mod person_roles;
@@ -206,6 +207,7 @@ pub fn router(api: Router, has_tls: bool) -> Router {
         .merge(people_import::routes())
         .merge(person_photo::routes())
         .merge(people_invitations::routes())
+        .merge(people_list::routes())
         .merge(pools::routes())
         .merge(requests::routes())
         .merge(resource_forms::routes())

@@ -1,5 +1,6 @@
-//! People: who they are, what they may do, and how they get a login.
+//! The page of a person: who they are, what they may do, and how they get a login.
 
+use super::access::answers;
 use super::client::Client;
 use super::error::ApiRefusal;
 use super::form_responses::At;
@@ -16,40 +17,46 @@ use spalla_api::ErrorCode;
 use spalla_api::content::Yaml;
 use spalla_api::people::card_list;
 use spalla_api::people::changes::{ChangePerson, PersonChange, ShowPersonSources};
-use spalla_api::people::list::{ListPeople, PersonQuery};
+use spalla_api::people::list::{ListPeople, PersonQuery, PersonRow};
 use spalla_api::people::login_links::{CreateLoginCode, LoginMail, SendLoginMail};
 use spalla_api::people::sessions::{EndSessions, RemoveLogin};
 use spalla_api::resources::declarations::ShowResource;
 use spalla_shared::suggest;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// People on one page.
-const PAGE_LEN: usize = 200;
-
 pub fn routes() -> Router<Ui> {
-    Router::new()
-        .route("/people", get(list).post(save))
-        .route("/people/{person}", get(show))
-        .route("/people/{person}/{action}", post(operate))
+    Router::new().route("/people", post(save)).route("/people/{person}", get(show)).route("/people/{person}/{action}", post(operate))
 }
 
-#[derive(Deserialize)]
-struct ListQuery {
-    #[serde(default)]
-    search: String,
-    after: Option<String>,
-    /// Leads to the person, if only one is found.
-    #[serde(default)]
-    open: bool,
+/// The part of the page of a person that is shown.
+#[derive(Clone, Copy, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "lowercase")]
+enum Tab {
+    Activity,
+    Access,
+    Cards,
+    Details,
+    /// The details as a form.
+    Edit,
 }
 
-async fn list(client: Client, Query(query): Query<ListQuery>) -> Result<Response, PageError> {
-    let wanted = PersonQuery { search: given(&query.search), limit: Some(PAGE_LEN), after: query.after, ..PersonQuery::default() };
-    let (people, roles) = (client.call(ListPeople { query: wanted }).await?, person_roles::declared(&client).await?);
-    if let ([only], true) = (&people.data[..], query.open) {
-        return Ok(Redirect::to(&format!("/people/{}", segment(&only.id))).into_response());
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct PageQuery {
+    tab: Option<Tab>,
+    done: String,
+}
+
+impl PageQuery {
+    /// After a change, the tab that shows its result.
+    fn tab(&self) -> Tab {
+        self.tab.unwrap_or(match self.done.as_str() {
+            "person-doors" => Tab::Access,
+            "person-saved" | "person-saved-invited" | "person-return" | "remove-login" | "end-sessions" => Tab::Details,
+            done if done.starts_with("badge-") => Tab::Cards,
+            _ => Tab::Activity,
+        })
     }
-    client.page("pages/people.html", json!({ "people": people, "roles": roles, "search": query.search })).await
 }
 
 /// The declaration of a person.
@@ -128,39 +135,70 @@ impl Person {
     }
 }
 
-async fn show(client: Client, Path(person): Path<String>) -> Result<Response, PageError> {
-    person_page(&client, &person, Value::Null, None).await
+async fn show(client: Client, Path(person): Path<String>, Query(query): Query<PageQuery>) -> Result<Response, PageError> {
+    person_page(&client, &person, query.tab(), Value::Null, None).await
 }
 
 pub(crate) async fn page_with_problem(client: &Client, id: &str, problem: Value) -> Result<Response, PageError> {
     let refused = (Person::read(client, id).await?.form(), Refusal { problem: Some(problem), ..Refusal::default() });
-    let mut page = person_page(client, id, Value::Null, Some(refused)).await?;
+    let mut page = person_page(client, id, Tab::Edit, Value::Null, Some(refused)).await?;
     page.extensions_mut().insert(At(format!("/people/{}", segment(id))));
     Ok(page)
 }
 
 /// `invitation`: a one-time login code, which is shown only once, or what became of a mail with one.
-async fn person_page(client: &Client, id: &str, invitation: Value, refused: Option<(PersonForm, Refusal)>) -> Result<Response, PageError> {
-    let person = if id == "new" { Person::default() } else { Person::read(client, id).await? };
+async fn person_page(
+    client: &Client,
+    id: &str,
+    tab: Tab,
+    invitation: Value,
+    refused: Option<(PersonForm, Refusal)>,
+) -> Result<Response, PageError> {
+    let is_new = id == "new";
+    let person = if is_new { Person::default() } else { Person::read(client, id).await? };
     let (form, why) = refused.unwrap_or_else(|| (person.form(), Refusal::default()));
-    let sites = client.me().await?.sites;
-    let sites: Vec<&str> = sites.iter().map(|site| site.name.as_str()).collect();
-    let roles = person_roles::boxes(person_roles::known(client).await?, &form.roles(), &sites);
-    let values =
-        json!({ "person": person, "is_new": id == "new", "roles": roles, "invitation": invitation, "why": why, "problem": why.problem });
-    let mut values = values;
-    values["form"] = json!(form);
-    values["attributes"] = json!(person_pairs::rows(form.attributes.as_deref()));
-    values["certificates"] = json!(person_pairs::rows(form.certificates.as_deref()));
-    values["sources"] = if id == "new" { Value::Null } else { sources(client, id).await? };
-    values["badges"] = if id == "new" { Value::Null } else { super::badges::of_person(client, id).await? };
-    values["revocations"] = if id == "new" { Value::Null } else { super::blocks::of_person(client, id).await? };
-    values["systems"] = if id == "new" { Value::Null } else { super::access::systems::of_person(client, id).await? };
-    values["access"] = if id == "new" { Value::Null } else { super::access::answers::of_person(client, id).await? };
-    // Whoever may read the sources manages the people of all buildings.
-    let sets_doors = !values["sources"].is_null() && person.active != Some(false);
-    values["door_form"] = if sets_doors { super::access::person_doors::inline(client, id).await } else { Value::Null };
+    let sees_passages = answers::may_see_passages(client).await?;
+    let tab = match tab {
+        _ if is_new => Tab::Edit,
+        Tab::Activity if !sees_passages => Tab::Details,
+        asked => asked,
+    };
+    let mut values = json!({
+        "person": person, "is_new": is_new, "tab": tab, "sees_passages": sees_passages, "invitation": invitation, "form": form,
+        "why": why, "problem": why.problem,
+    });
+    // Whatever is wrong or unconfirmed is shown on every tab.
+    if !is_new {
+        values["summary"] = json!(summary(client, id).await);
+        values["sources"] = sources(client, id).await?;
+        values["badges"] = super::badges::of_person(client, id).await?;
+        values["revocations"] = super::blocks::of_person(client, id).await?;
+        values["systems"] = super::access::systems::of_person(client, id).await?;
+    }
+    match tab {
+        Tab::Activity => values["passages"] = answers::passages_of_person(client, id).await?,
+        Tab::Access => {
+            values["access"] = answers::of_person(client, id).await?;
+            // Whoever may read the sources manages the people of all buildings.
+            let sets_doors = !values["sources"].is_null() && person.active != Some(false);
+            values["door_form"] = if sets_doors { super::access::person_doors::inline(client, id).await } else { Value::Null };
+        }
+        Tab::Edit => {
+            let sites = client.me().await?.sites;
+            let sites: Vec<&str> = sites.iter().map(|site| site.name.as_str()).collect();
+            values["roles"] = json!(person_roles::boxes(person_roles::known(client).await?, &form.roles(), &sites));
+            values["attributes"] = json!(person_pairs::rows(form.attributes.as_deref()));
+            values["certificates"] = json!(person_pairs::rows(form.certificates.as_deref()));
+        }
+        Tab::Cards | Tab::Details => {}
+    }
     client.page("pages/person.html", values).await
+}
+
+/// The row of the person in the list, which has their login and where they are. `None` at an older gateway.
+async fn summary(client: &Client, person: &str) -> Option<PersonRow> {
+    let query = PersonQuery { ids: Some(person.into()), ..PersonQuery::default() };
+    client.call_optional(ListPeople { query }).await.ok()?.data.into_iter().find(|row| row.id == person)
 }
 
 /// Null for an older gateway, and for whoever manages the people of single buildings.
@@ -251,7 +289,7 @@ async fn save(client: Client, Form(fields): Form<Vec<(String, String)>>) -> Resu
         form.id = form.email.trim().to_lowercase();
     }
     let page = if form.is_new.is_empty() { form.id.clone() } else { "new".into() };
-    let refuse = async |form, why| person_page(&client, &page, Value::Null, Some((form, why))).await;
+    let refuse = async |form, why| person_page(&client, &page, Tab::Edit, Value::Null, Some((form, why))).await;
     if form.id.trim().is_empty() || form.id.trim().contains(|letter: char| letter.is_whitespace() || letter == ':') {
         return refuse(form, Refusal { id: Some("person-id"), ..Refusal::default() }).await;
     }
@@ -309,12 +347,12 @@ async fn invite(client: &Client, id: &str) -> Result<Response, PageError> {
     let request = SendLoginMail { person: id.into(), body: LoginMail { language: Some(client.language.clone()) } };
     let mut page = match client.call(request).await {
         Ok(sent) if sent.data.accepted => return Ok(Redirect::to(&format!("{address}?done=person-saved-invited")).into_response()),
-        Ok(sent) => person_page(client, id, json!(sent.data), None).await?,
+        Ok(sent) => person_page(client, id, Tab::Details, json!(sent.data), None).await?,
         Err(refusal) if refusal.status == 401 => return Err(refusal.into()),
         Err(refusal) => {
             let problem = Some(json!(super::translations::text(&client.language, "person-not-invited", &[("reason", refusal.message)])));
             let refused = (Person::read(client, id).await?.form(), Refusal { problem, ..Refusal::default() });
-            person_page(client, id, Value::Null, Some(refused)).await?
+            person_page(client, id, Tab::Details, Value::Null, Some(refused)).await?
         }
     };
     page.extensions_mut().insert(At(address));
@@ -353,17 +391,17 @@ async fn operate(
             Err(PageError::Api(ApiRefusal { code: ErrorCode::NoQuorum | ErrorCode::UnknownOutcome, .. })) if action == "leave" => {
                 let problem = Some(json!(super::translations::text(&client.language, "person-leave-unreachable", &[])));
                 let refused = (Person::read(&client, &id).await?.form(), Refusal { problem, ..Refusal::default() });
-                return person_page(&client, &id, Value::Null, Some(refused)).await;
+                return person_page(&client, &id, Tab::Details, Value::Null, Some(refused)).await;
             }
             Err(error) => return Err(error),
         },
         "login-code" => {
             let link = client.call(CreateLoginCode { person }).await?.data;
-            return person_page(&client, &id, json!(link), None).await;
+            return person_page(&client, &id, Tab::Details, json!(link), None).await;
         }
         "login-mail" => {
             let delivery = client.call(SendLoginMail { person, body: LoginMail { language: Some(client.language.clone()) } }).await?.data;
-            return person_page(&client, &id, json!(delivery), None).await;
+            return person_page(&client, &id, Tab::Details, json!(delivery), None).await;
         }
         "remove-login" => client.call(RemoveLogin { person }).await.map(|_| action.clone())?,
         "end-sessions" => client.call(EndSessions { person }).await.map(|_| action.clone())?,

@@ -96,14 +96,18 @@ pub fn with_id(name: &str, id: &str) -> String {
     format!("{}{suffix}", name.strip_suffix(&suffix).unwrap_or(name))
 }
 
-/// Adds the id to each name that occurs more than once in a list.
+/// Adds the id to each name that occurs more than once in a list. Somebody whom a warden has added to a roll call has a long random id,
+/// and gets only its beginning.
 pub fn tell_apart<'r>(rows: impl IntoIterator<Item = (&'r mut String, &'r str)>) {
     let mut by_name: BTreeMap<String, Vec<(&mut String, &str)>> = BTreeMap::new();
     for (name, id) in rows.into_iter().filter(|(name, _)| !name.is_empty()) {
         by_name.entry(identity(name)).or_default().push((name, id));
     }
     for (name, id) in by_name.into_values().filter(|rows| rows.len() > 1).flatten() {
-        *name = with_id(name, id);
+        *name = match id.strip_prefix("added:") {
+            Some(random) => format!("{name} (#{random:.4})"),
+            None => with_id(name, id),
+        };
     }
 }
 

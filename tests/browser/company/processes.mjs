@@ -77,7 +77,7 @@ export async function changeFlow(company, name, changes) {
 }
 
 export async function setPhone(page, person, phone) {
-  await page.open(`/people/${encodeURIComponent(person)}`);
+  await page.open(`/people/${encodeURIComponent(person)}?tab=edit`);
   await page.fill("#phone", phone);
   await send(page, "Save");
 }

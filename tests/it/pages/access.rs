@@ -53,7 +53,7 @@ async fn rules_are_saved_only_as_previewed_and_nothing_typed_is_lost() {
 
     let entitled = olga.page("/access/doors/hq/front").await;
     assert!(!entitled.contains("Zoe Zander") && olga.page(&more(&entitled)).await.contains("Zoe Zander"));
-    assert!(between(&olga.page("/people/zoe").await, "id=\"doors\"", "</section>").contains("Front door"));
+    assert!(between(&olga.page("/people/zoe?tab=access").await, "id=\"doors\"", "</section>").contains("Front door"));
 
     let opened = olga.page("/access/schedules/night-shift").await;
     let version = between(&opened, "name=\"version\" value=\"", "\"").replace("&quot;", "\"");

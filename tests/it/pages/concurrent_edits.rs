@@ -37,7 +37,7 @@ pub async fn no_form_undoes_what_was_saved_meanwhile(olga: &Browser) {
     // Different fields: both changes count.
     let merged: [(&str, Resource, Value, Fields, &str, Value); 5] = [
         (
-            "/people/carla",
+            "/people/carla?tab=edit",
             carla,
             json!({ "department": "IT", "cards": ["123-9"] }),
             &[("name", "Carla\u{92}")],
@@ -59,7 +59,7 @@ pub async fn no_form_undoes_what_was_saved_meanwhile(olga: &Browser) {
     // The last one is what the page must still show.
     let title = || json!({ "title": "Theirs" });
     let refused: [(&str, Resource, Value, Fields, &str); 9] = [
-        ("/people/carla", carla, json!({ "cards": ["123-10"] }), &[("cards", "123-9, 123-11")], "123-9, 123-11"),
+        ("/people/carla?tab=edit", carla, json!({ "cards": ["123-10"] }), &[("cards", "123-9, 123-11")], "123-9, 123-11"),
         (format, reader, json!({ "opens": "hq/front" }), &[("opens", "hq/side")], "side\" selected"),
         (building, annex, title(), &[("title", "Mine")], "Mine"),
         ("/floors/annex", annex, json!({ "title": "Other" }), &[("floor", "0"), ("title", "Mine"), ("remove", "yes")], "Ground"),

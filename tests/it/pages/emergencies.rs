@@ -44,12 +44,14 @@ async fn pages_say_which_doors_are_confirmed_and_who_was_not_reached() {
     wait_device_online(node, "site:hq", &login).await;
     let gus = Browser::log_in(&node.api, "gus").await;
 
-    wait_for(&gus, "/doors", "One door is not covered in a lockdown.").await;
+    wait_for(&gus, "/doors/modes?site=hq&only=uncovered", "Yard door").await;
+    let console = gus.page("/doors").await;
+    assert!(console.contains("Yard door") && !console.contains("not covered"), "a calm console has no warnings about the set-up");
     let uncovered = gus.page("/doors/modes?site=hq&only=uncovered").await;
     assert!(uncovered.contains("Yard door") && !uncovered.contains("Back door"), "{uncovered}");
     assert!(gus.page("/doors/hq/yard").await.contains("Somebody has to secure the door."));
 
-    for address in ["/doors", "/doors/hq/back", "/doors/modes?site=hq&only=uncovered"] {
+    for address in ["/doors/hq/back", "/doors/modes?site=hq&only=uncovered"] {
         assert!(gus.page(address).await.contains("no flow releases it"), "{address}");
     }
 
@@ -211,7 +213,7 @@ async fn a_lockdown_names_the_doors_that_have_not_confirmed_it(gus: &Browser, fr
     front.acknowledge(&command).await;
     wait_for(gus, &opening, "Front door has opened.").await;
     wait_for(gus, "/doors", "Opened by hand").await;
-    let passages = gus.page("/access/passages").await;
+    let passages = gus.page("/audit/passages").await;
     assert!(passages.contains("Guard: Opened by hand") && passages.contains("Police"), "{passages}");
     assert_eq!(passages.matches("Opened by hand").count(), 1);
 }

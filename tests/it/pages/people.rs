@@ -48,6 +48,8 @@ async fn people_are_found_among_many_others() {
     assert_eq!(pages.concat().matches("<strong>Adam ").count(), OTHERS);
     mistakes_are_shown_beside_their_fields(&olga).await;
     a_change_keeps_what_the_form_does_not_show(&olga).await;
+    somebody_on_leave_is_stopped_on_every_tab_until_they_are_back(&olga).await;
+    a_selection_joins_a_group_and_is_found_by_it(&olga).await;
     a_roll_call_finds_those_beyond_its_first_page(&olga).await;
     records_have_names_and_are_found_by_them(api, &olga).await;
     a_work_item_shows_the_change_that_it_asks_about(api, &olga).await;
@@ -85,7 +87,8 @@ async fn a_change_keeps_what_the_form_does_not_show(olga: &Browser) {
     let shown = olga.submit("/people/nina", "/people/nina/leave", &[]).await.text;
     assert!(shown.contains("Deactivated: by hand") && declared(olga, "nina").await["active"] == false, "{shown}");
     assert!(
-        olga.page("/people?search=nina").await.contains("Deactivated, and has no access") && !shown.contains("/people/nina/login-code")
+        olga.page("/people?search=nina").await.contains("Deactivated, and has no access")
+            && !olga.page("/people/nina?tab=details").await.contains("/people/nina/login-code")
     );
     let back = |page: &str| page.split('"').find(|part| part.starts_with("/people/nina/return")).expect("a button").to_owned();
     let again = olga.submit("/people/nina", "/people/nina/leave", &[]).await.text;
@@ -94,6 +97,33 @@ async fn a_change_keeps_what_the_form_does_not_show(olga: &Browser) {
     assert_eq!(declared(olga, "nina").await["active"], false, "an old page undoes no later deactivation");
     let shown = olga.submit("/people/nina", &back(&again), &[]).await.text;
     assert!(!shown.contains("/people/nina/return") && declared(olga, "nina").await["active"] == true, "{shown}");
+}
+
+async fn somebody_on_leave_is_stopped_on_every_tab_until_they_are_back(olga: &Browser) {
+    let page = "/people/u7";
+    assert!(olga.page(page).await.contains("Report card 4711 lost"));
+    olga.submit(page, "/people/u7/suspend", &[]).await;
+    for tab in ["activity", "access", "cards", "details", "edit"] {
+        assert!(olga.page(&format!("{page}?tab={tab}")).await.contains("Suspended: Card 4711"), "{tab}");
+    }
+    let shown = olga.submit(page, "/people/u7/resume", &[]).await.text;
+    let badge = shown.split_once(r#"name="badge" value=""#).and_then(|(_, rest)| rest.split('"').next());
+    let badge = badge.expect("a form from before the suspension activates nothing");
+    assert!(!olga.submit(page, "/people/u7/resume", &[("badge", badge)]).await.text.contains("Suspended: Card 4711"));
+    assert_eq!(olga.api.get("/people/u7/badges").await.data()[0]["state"], "active");
+    assert_eq!(olga.get("/access/passages?person=u7").await.location, "/audit/passages?person=u7");
+}
+
+async fn a_selection_joins_a_group_and_is_found_by_it(olga: &Browser) {
+    olga.api.declare("{ kind: access-group, name: stock, title: Stocktaking }").await;
+    let names = |page: &str| ["<strong>Zoe Zimmer", "<strong>Nina", "<strong>Adam "].map(|name| page.contains(name));
+    let both = [("person", "u7"), ("person", "nina"), ("group", "stock"), ("change", "add")];
+    assert_eq!(names(&olga.submit("/people", "/people/selection/groups", &both).await.text), [true, true, false]);
+    assert_eq!(names(&olga.page("/people?group=stock&role=stores").await), [true, false, false]);
+    assert_eq!(names(&olga.page("/people?group=stock&state=left").await), [false; 3]);
+    assert_eq!(names(&olga.page("/people?group=stock&department=None").await), [false; 3]);
+    let one = [("person", "u7"), ("group", "stock"), ("change", "remove")];
+    assert_eq!(names(&olga.submit("/people", "/people/selection/groups", &one).await.text), [false, true, false]);
 }
 
 async fn records_have_names_and_are_found_by_them(api: &Api, olga: &Browser) {

@@ -67,7 +67,7 @@ async fn wardens_and_auditors_find_what_they_need() {
         ("door=tur+19&place=hq/door-191", "selected>Tür 191"),
         ("door=cellar", "No door has"),
     ] {
-        let page = olga.page(&format!("/access/passages?{search}")).await;
+        let page = olga.page(&format!("/audit/passages?{search}")).await;
         assert!(page.contains(text) && !page.contains("Tür 100"), "{search}: {page}");
     }
 }

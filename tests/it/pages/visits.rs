@@ -171,7 +171,7 @@ impl Building {
         })
         .await;
         self.reader.publish_event("presented", &json!({ "id": "short", "code": code })).await.expect("acknowledged");
-        wait_for(&self.olga, "/access/passages", "Admitted: Sam Short").await;
+        wait_for(&self.olga, "/audit/passages", "Admitted: Sam Short").await;
         let scanned = self.rita.submit("/scan", "/scan", &[("code", &code)]).await.text;
         assert!(scanned.contains("scanned good") && scanned.contains("Sam Short"), "{scanned}");
         let guessed = self.api().log_in("paul").await.post("/credentials/check", &json!({ "token": code })).await;

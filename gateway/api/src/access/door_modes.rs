@@ -101,6 +101,9 @@ pub struct SiteModes {
     /// Number of people on the roll call who are marked as missing or in need of help.
     #[serde(default)]
     pub sought: usize,
+    /// Number of those who need help.
+    #[serde(default)]
+    pub needing_help: usize,
     /// This gateway has lost contact to the group of the site, so all of this is what it knew last.
     #[serde(default)]
     pub is_stale: bool,

@@ -31,6 +31,10 @@ pub struct PersonQuery {
     /// Part of the id or the name.
     pub search: Option<String>,
     pub role: Option<String>,
+    /// Upper and lower case alike. Needs the permission `people`.
+    pub department: Option<String>,
+    /// The name of an access group: only its members. Needs the permission `people`.
+    pub group: Option<String>,
     /// Ids, separated by commas: only these people.
     pub ids: Option<String>,
     /// The people whom a text means: the one with this id, also as `Name (id)`; else those with this name; else those with this first or
@@ -66,6 +70,17 @@ pub struct PersonRow {
     /// The end of the newest login link that has not been used. Only for callers with the permission `people`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub link_until: Option<Time>,
+    /// The last passage of the person was into a building that records exits too. Only for callers with the permission `people`, and
+    /// `view` for that building.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inside: Option<PersonInside>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct PersonInside {
+    pub site: String,
+    /// The time of that passage.
+    pub since: Time,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]

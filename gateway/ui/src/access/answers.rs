@@ -7,8 +7,8 @@ use crate::forms::given;
 use crate::person_suggestions::Suggestions;
 use crate::{PageError, Ui, times};
 use axum::Router;
-use axum::extract::{Path, Query};
-use axum::response::Response;
+use axum::extract::{Path, Query, RawQuery};
+use axum::response::{Redirect, Response};
 use axum::routing::get;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -29,7 +29,8 @@ const EXCERPT_LEN: usize = 10;
 
 pub fn routes() -> Router<Ui> {
     Router::new()
-        .route("/access/passages", get(passages))
+        .route("/audit/passages", get(passages))
+        .route("/access/passages", get(redirect_to_passages))
         .route("/access/doors/{site}/{name}", get(people_of_door))
         .route("/access/people/{person}", get(doors_of_person))
 }
@@ -39,12 +40,22 @@ pub async fn of_door(client: &Client, site: &str, name: &str) -> Result<Value, A
     let door = Some(format!("{site}/{name}"));
     let query = PassageQuery { door, count: Some(false), limit: Some(EXCERPT_LEN), ..PassageQuery::default() };
     let control = if_available(client, ShowDoorControl { site: site.into(), name: name.into() }).await?;
-    // Each refused request would be an audit record.
-    let may_see = client.me().await?.permissions.iter().any(|verb| matches!(verb, Verb::Open | Verb::Audit));
+    let may_see = may_see_passages(client).await?;
     Ok(json!({
         "control": control.map(|control| control.data),
         "passages": if may_see { if_available(client, ListPassages { query }).await? } else { None },
     }))
+}
+
+/// Pages ask this first, because each refused request would be an audit record.
+pub async fn may_see_passages(client: &Client) -> Result<bool, ApiRefusal> {
+    Ok(client.me().await?.permissions.iter().any(|verb| matches!(verb, Verb::Open | Verb::Audit)))
+}
+
+/// The newest passages, for the page of a person. Null if the gateway cannot provide them.
+pub async fn passages_of_person(client: &Client, person: &str) -> Result<Value, ApiRefusal> {
+    let query = PassageQuery { person: Some(person.into()), count: Some(false), limit: Some(EXCERPT_LEN), ..PassageQuery::default() };
+    Ok(json!(if_available(client, ListPassages { query }).await?))
 }
 
 /// For the page of a person.
@@ -117,6 +128,10 @@ struct PassageFilter {
     from: String,
     until: String,
     after: Option<String>,
+}
+
+async fn redirect_to_passages(RawQuery(query): RawQuery) -> Redirect {
+    Redirect::to(&query.map_or_else(|| "/audit/passages".to_owned(), |query| format!("/audit/passages?{query}")))
 }
 
 async fn passages(client: Client, Query(mut filter): Query<PassageFilter>) -> Result<Response, PageError> {

@@ -13,7 +13,7 @@ use crate::core::log_offset::LogOffset;
 use crate::doors::modes::mesh_copy;
 use crate::state::State;
 use crate::state::door_mode::{DoorMode, Lockdowns};
-use crate::state::muster::{EvacuationMessage, RollCall, SentLinks};
+use crate::state::muster::{EvacuationMessage, MarkState, RollCall, SentLinks};
 use spalla_shared::id::{AreaName, PersonId, SiteId};
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -107,6 +107,10 @@ impl State {
     /// The number of people who are marked as missing or as needing help.
     pub fn count_sought_people(&self) -> usize {
         self.roll_call.sought()
+    }
+
+    pub fn count_people_needing_help(&self) -> usize {
+        self.roll_call.count(MarkState::NeedsHelp)
     }
 
     /// When the links of the roll call were last sent. `None`: it is over, or none were sent.

@@ -81,6 +81,7 @@ pub(crate) fn site_modes(state: &State, site: &SiteId, is_stale: bool) -> SiteMo
         confirmed: summary.confirmed,
         unconfirmed: summary.unconfirmed.iter().map(row).collect(),
         sought: state.count_sought_people(),
+        needing_help: state.count_people_needing_help(),
         is_stale,
     }
 }

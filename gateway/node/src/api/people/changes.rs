@@ -76,8 +76,8 @@ pub(in crate::api) fn declared_returns(state: &State, resources: &[Resource], by
         if !draft.person().is_active() {
             let cause = if person.active.is_some() { "another source has done that" } else { "they had left before" };
             returns.findings.push(format!(
-                "person {id} stays deactivated, because {cause}; to overrule it, give them access again under People, or run \
-                 `spalla person reactivate {id}`"
+                "person {id} stays deactivated, because {cause}; to overrule it, give them access again under People; \
+                 `spalla person reactivate {id}` does that too"
             ));
             if !state.is_active_person(id) {
                 returns.kept_deactivated.push(id.to_string());

@@ -3,16 +3,16 @@
 use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
 use spalla_api::names::Search;
-use spalla_api::people::list::{HeldRole, ListHeldRoles, ListPeople, PersonRow};
+use spalla_api::people::list::{HeldRole, ListHeldRoles, ListPeople, PersonInside, PersonRow};
 use spalla_api::{ApiError, Page};
 use spalla_engine::State;
 use spalla_engine::core::permission::{self, Place};
 use spalla_engine::state::identity::Account;
-use spalla_shared::id::{PersonId, RoleName};
+use spalla_shared::id::{PersonId, RoleName, SiteId};
 use spalla_shared::resource::Person;
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub fn routes() -> Routes {
     Routes::default().serve(list).serve(held_roles)
@@ -20,7 +20,7 @@ pub fn routes() -> Routes {
 
 pub async fn list(app: App, principal: Principal, ListPeople { query }: ListPeople) -> Result<Page<PersonRow>, ApiError> {
     let search = query.search.as_deref().map(Search::new);
-    if query.awaits_login.is_some() {
+    if query.awaits_login.is_some() || query.department.is_some() || query.group.is_some() {
         principal.require(&app, Verb::People, &Place::Everywhere)?;
     }
     let now = app.group.time_of_day().now;
@@ -32,12 +32,14 @@ pub async fn list(app: App, principal: Principal, ListPeople { query }: ListPeop
             let email = person.contact.get("email").filter(|_| sees_logins);
             search.as_ref().is_none_or(|search| search.finds_in([person.id.as_text(), &person.name].into_iter().chain(email)))
                 && query.role.as_deref().is_none_or(|role| permission::holds_anywhere(&state, person, role))
+                && query.department.as_deref().is_none_or(|name| person.department().is_some_and(|own| own.eq_ignore_ascii_case(name)))
+                && query.group.as_deref().is_none_or(|group| person.is_in_group(group))
                 && query.active.is_none_or(|active| person.is_active() == active)
                 && query.awaits_login.is_none_or(|awaits| awaits_login(&state, &links, person) == awaits)
         };
         let mut found: Vec<&Person> = match &query.ids {
             Some(ids) => {
-                let ids: std::collections::BTreeSet<&str> = ids.split(',').collect();
+                let ids: BTreeSet<&str> = ids.split(',').collect();
                 ids.into_iter().filter_map(|id| state.person(id)).filter(matches).collect()
             }
             None => state.all_people().filter(matches).collect(),
@@ -49,6 +51,11 @@ pub async fn list(app: App, principal: Principal, ListPeople { query }: ListPeop
         let total = found.len();
         let (page, next) = pagination::cut(found, query.after.as_deref(), pagination::limit(query.limit))?;
         let has_login = |id: &PersonId| state.has_password(id);
+        let recording = if sees_logins { sites_recording_presence(&state, &principal) } else { BTreeSet::new() };
+        let inside = |id: &PersonId| {
+            let seen = state.last_passage_of(id.as_str()).filter(|seen| seen.inside && recording.contains(&seen.site))?;
+            Some(PersonInside { site: seen.site.to_string(), since: seen.at.into() })
+        };
         let row = |person: &&Person| PersonRow {
             id: person.id.to_string(),
             name: person.name.to_string(),
@@ -58,10 +65,18 @@ pub async fn list(app: App, principal: Principal, ListPeople { query }: ListPeop
             department: person.department.as_deref().filter(|name| sees_logins && !name.is_empty()).map(Into::into),
             email: person.contact.get("email").filter(|_| sees_logins).map(ToString::to_string),
             link_until: links.get(&*person.id).map(|until| (*until).into()),
+            inside: inside(&person.id),
         };
         (page.iter().map(row).collect(), total, next)
     };
     Ok(pagination::page(&app, rows, total, next))
+}
+
+/// The buildings that the caller may see, and in which an entry without a later exit means that somebody is inside.
+fn sites_recording_presence(state: &State, principal: &Principal) -> BTreeSet<SiteId> {
+    let viewed = principal.sites(state, Verb::View);
+    let sites = state.sites_with_started_gateway().into_iter().cloned();
+    sites.filter(|site| viewed.contains(Some(site)) && state.records_presence(site)).collect()
 }
 
 /// Whether an invitation by mail is what the person lacks. A login that an operator has removed must not come back with everybody else's.

@@ -5,7 +5,13 @@ bar-lockdown = Abriegelung
 bar-lockdown-drill = Übung: Abriegelung
 bar-plan-drill = Übung: { $plan }
 bar-also = außerdem:
-bar-sought = { $count } vermisst
+bar-sought = { $count } gesucht
+bar-missing = { $count } vermisst
+bar-needing-help = { $count ->
+    [one] 1 braucht Hilfe
+   *[other] { $count } brauchen Hilfe
+}
+situation-sought = Gesucht
 bar-others = +{ $count } Gebäude
 bar-unconfirmed = { $count ->
     [one] 1 Tür unbestätigt

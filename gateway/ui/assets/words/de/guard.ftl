@@ -46,7 +46,6 @@ record-work-item-repeated = Ein offener Alarm trat erneut auf
 door-history = Alarme und Öffnungen von Hand
 opening-refused = Das Schloss hat eine Störung gemeldet, oder die Tür wird verriegelt gehalten, etwa durch eine Abriegelung.
 opening-check = Prüfen Sie die Tür.
-uncovered-no-flow = Im Brandfall gibt hier kein Ablauf die Türen frei.
 control-hold-ends = Eine Abriegelung beendet das Offenhalten.
 reason-usual = Häufige Gründe
 reason-other = Anderer Grund

@@ -5,7 +5,13 @@ bar-lockdown = Lockdown
 bar-lockdown-drill = Lockdown drill
 bar-plan-drill = Drill: { $plan }
 bar-also = also:
-bar-sought = { $count } missing
+bar-sought = { $count } to find
+bar-missing = { $count } missing
+bar-needing-help = { $count ->
+    [one] 1 needs help
+   *[other] { $count } need help
+}
+situation-sought = To find
 bar-others = { $count ->
     [one] +1 building
    *[other] +{ $count } buildings

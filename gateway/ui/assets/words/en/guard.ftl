@@ -46,7 +46,6 @@ record-work-item-repeated = An open alarm happened again
 door-history = Alarms and openings by hand
 opening-refused = Its lock reported a fault, or it is being kept locked, for example by a lockdown.
 opening-check = Check the door.
-uncovered-no-flow = In a fire, only wiring opens a door here: no plan and no flow releases it.
 control-hold-ends = A lockdown ends the hold.
 reason-usual = Usual reasons
 reason-other = Another reason
