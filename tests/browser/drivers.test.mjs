@@ -42,7 +42,7 @@ test("a door with an OSDP reader gets its key, reads a card, and changes its bau
 
 test("the page of a new alarm panel says what is missing, and never shows its key", async () => {
   await page.goto("/devices/new");
-  await page.fill("#name", "panel");
+  await page.fill("#title", "Panel");
   await page.selectOption("#profile", "sia-panel");
   await page.locator("main button.primary").click();
   await page.getByLabel("Account number").fill("1234");

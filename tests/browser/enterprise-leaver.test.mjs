@@ -33,7 +33,7 @@ before(async () => {
   await staff.addGroup("Employees", [DANA]);
   await staff.addRule("All entrances", ["Employees", ...SITES.map((site) => `Entrance of the ${site}`)]);
   await page.open("/connections/new?connector=scim");
-  for (const [name, value] of [["name", "hrms"], ["parameter-url", `http://127.0.0.1:${hrms.address().port}`], ["secret-token", "test"]]) {
+  for (const [name, value] of [["parameter-url", `http://127.0.0.1:${hrms.address().port}`], ["secret-token", "test"]]) {
     await page.fill(`[name='${name}']`, value);
   }
   await page.check("[name='feed-people']");

@@ -47,13 +47,13 @@ const controller = async (action, body) => (await fetch(`${address}/mock/${actio
 const lobbyOpens = async (card) => (await controller("present", { door: 1, card })).admitted;
 const showsIn = (selector, text) => until(`${selector} shows ${text}`, async () => text.test(await page.innerText(selector)) || void (await page.reload()), TIME);
 
-async function connect(connector, fields, feed) {
-  await page.open(`/connections/new?connector=${connector}`);
+async function connect(connector, { name: connection, ...fields }, feed) {
+  await page.open(`/connections/new?connector=${connector}&name=${connection}`);
   await page.locator("main details:has(#parameter-url)").evaluateAll((all) => all.forEach((one) => one.setAttribute("open", "")));
   for (const [name, value] of Object.entries(fields)) await page.fill(`main [name='${name}']`, value);
   if (feed) await page.check(`[name='feed-${feed}']`);
   await page.locator("form[action='/connections'] button.primary").click();
-  await page.waitForURL(new RegExp(`/connections/${fields.name}`));
+  await page.waitForURL(new RegExp(`/connections/${connection}`));
 }
 
 // Leaves the form of the levels unsaved.

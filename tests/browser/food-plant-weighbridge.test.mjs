@@ -20,7 +20,7 @@ before(async () => {
   writeFileSync(`${company.folder}/scale.yaml`, SCALE_PROFILE);
   await company.command("apply", "-f", "scale.yaml");
   await olive.open("/devices/new");
-  await enter(olive, { name: "weighbridge", title: "Weighbridge", profile: "modbus-scale" });
+  await enter(olive, { title: "Weighbridge", profile: "modbus-scale" });
   await olive.press("Add the device");
   await olive.fill("main input[name$='.port']", scale.address);
   await Promise.all([olive.waitForEvent("load"), olive.press("Add the device")]);

@@ -305,7 +305,7 @@ test("a lockdown is shown on every page until it ends", async () => {
 
 test("a site engineer renames, tests, watches and adds devices", async () => {
   const page = await as("emil");
-  await page.locator("tr", { hasText: "hq/temperature-2" }).getByRole("link", { name: "Edit" }).click();
+  await page.locator("tr:has(a[href='/devices/hq/temperature-2'])").getByRole("link", { name: "Edit" }).click();
   await page.fill("side-panel #title", "Server room");
   await page.click("side-panel button.primary");
   await page.locator("#devices tr", { hasText: "Server room" }).waitFor();
@@ -315,13 +315,11 @@ test("a site engineer renames, tests, watches and adds devices", async () => {
   await page.open("/devices/hq/temperature-1");
   await page.locator("device-messages .message").first().waitFor();
   await page.open("/devices/new");
-  await page.fill("#name", "side+door");
+  await page.fill("#title", "Side+door");
   await page.selectOption("#profile", "room-lock");
   await page.click("form.card button.primary");
-  assert.match(await page.textContent("main [role=alert]"), /side\+door/);
-  await page.fill("#name", "side-door");
-  await page.click("form.card button.primary");
   await page.getByText("The password is not shown again").waitFor();
+  assert.match(page.url(), /\/devices\/hq\/side-door\?/);
 });
 
 test("a flow author sees mistakes and the picture while typing", async () => {
@@ -378,7 +376,7 @@ test("an auditor searches and verifies the records, and changes nothing", async 
   const [download] = await Promise.all([page.waitForEvent("download"), page.click("text=Export with proof")]);
   assert.match(download.suggestedFilename(), /^records-.*\.html$/);
   await page.open("/devices/new");
-  await page.fill("#name", "mine");
+  await page.fill("#title", "Mine");
   await page.selectOption("#profile", "room-lock");
   await page.click("form.card button.primary");
   assert.match(await page.textContent("main [role=alert]"), /You do not have the permission/);

@@ -42,7 +42,7 @@ before(async () => {
   for (const person of Object.keys(PEOPLE)) [readers[person], walked[person]] = [await Reader.of(await demo.as(person)), []];
   visitor = await Reader.of(await demo.as("visitor"));
   await readers.olga.send("/settings/mail", { host: "127.0.0.1", port: demo.mailbox.port, encryption: "none", sender: "doors@example.com" });
-  await readers.carla.send("/rollouts", { title: "Porter", name: "porter", allows: "view", soak_minutes: 0 });
+  await readers.carla.send("/rollouts", { title: "Porter", allows: "view", soak_minutes: 0 });
   // A visit counts as missed when its building closes, which the depot does while the links are read.
   const end = Date.now() + 60_000;
   const closing = new Date(end + 60_000).toLocaleTimeString("en-GB", { timeZone: "Europe/Berlin", timeStyle: "short" });

@@ -24,7 +24,7 @@ const SCREENS = {
   gus: ["/doors?site=hq", "/doors?site=plant", "/doors/plant/turnstile-1", "/alarms?site=plant", "/alarms/ALARM?site=plant", "/pools", "/pools/goods-docks", "/muster", "/muster/hq/message", "/muster/hq/reports", "/blocks", "/doors/lockdown?site=hq", "/doors/hq/lock-orion/hold"],
   otto: ["/audit", "/reports", "/access", "/audit/passages"],
   ada: ["/flows", "/flows/new", "/flows/library", "/flows/settings/spalla/visitor", "/flows/edit", "/flows/edit?flow=spalla%2Fvisitor%3A2.1.0", "/flows/start?flow=spalla%2Fvisitor", "/flows/instances", "/flows/instances/RUN"],
-  emil: ["/devices", "/devices/hq/temperature-1", "/devices/hq/lock-orion/edit", "/devices/new", "/doors/new", "/floors/hq"],
+  emil: ["/find?text=or", "/devices", "/devices/hq/temperature-1", "/devices/hq/lock-orion/edit", "/devices/new", "/doors/new", "/floors/hq"],
   carla: ["/fleet", "/lockdowns", "/events", "/reports", "/rollouts", "/rollouts?tab=copy", "/meshes", "/operators"],
   olga: [
     "/buildings", "/setup", "/setup/organisation", "/setup/mail", "/setup/rules", "/setup/visitors", "/setup/buildings/new", "/setup/tablet", "/setup/fire", "/my-work?all=yes", "/watch-list", "/spare-cards", "/people", "/people/anna%40example.com", ...["access", "cards", "details", "edit"].map((tab) => `/people/anna%40example.com?tab=${tab}`), "/people/import", "/connections", "/connections/new", "/connections/new?connector=roundup",

@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { BROWSER, confirmEffects, Demo, PROGRAM, until } from "../demo.mjs";
 import { freePorts } from "../ports.mjs";
+import { postName } from "../posted-name.mjs";
 import { screenshot } from "../screenshot.mjs";
 import { Device } from "./devices.mjs";
 import { Link } from "./link.mjs";
@@ -253,7 +254,7 @@ export class Company {
     await menu.open(page, "Devices");
     await page.follow("New device");
     if (Object.keys(this.sites).length > 1) await page.selectOption("#site", site);
-    await page.fill("#name", name);
+    await postName(page, name);
     await page.fill("#title", title);
     await page.selectOption("#profile", profile);
     if (opens) await page.fill("#opens", opens);

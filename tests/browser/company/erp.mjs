@@ -77,8 +77,7 @@ export async function zammad() {
 }
 
 export async function addConnection(page, connector, name, parameters) {
-  await page.open(`/connections/new?connector=${connector}`);
-  await page.fill("#name", name);
+  await page.open(`/connections/new?connector=${connector}&name=${name}`);
   for (const [parameter, value] of Object.entries(parameters)) await page.fill(`#parameter-${parameter}`, value);
   await page.fill("#secret-token", TOKEN);
   await page.locator("form.sections button.primary").click();

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { until } from "../demo.mjs";
+import { postName } from "../posted-name.mjs";
 import { Device } from "./devices.mjs";
 
 const LOGO = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 40 40"><circle cx="20" cy="20" r="18" fill="teal"/></svg>`;
@@ -76,7 +77,7 @@ export class Setup {
       const [site, name] = id.split("/");
       await this.#at("/doors/new");
       await page.fill("#title", title);
-      await page.fill("#name", name);
+      await postName(page, name);
       if (await page.isVisible("select#site")) await this.choose("site", site);
       await this.choose("profile", profile);
       await this.choose("reader", { label: "QR reader" });
