@@ -137,7 +137,7 @@ pub const SECTIONS: &[Section] = &[
                 address: "/settings",
                 title: "nav-settings",
                 also: &["/setup"],
-                is_for: |reader| reader.may(People) || reader.works_with(&[Devices, Mesh]),
+                is_for: |reader| reader.may(People) || reader.works_with(&[Devices, Flows, Mesh]),
             },
         ],
     },
