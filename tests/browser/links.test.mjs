@@ -23,6 +23,7 @@ const VIEWERS = ["rita", "otto", "gus", "olga"];
 const GERMANS = ["anna", "wanda", "ada", "gus"];
 // Pages that people reach through a form, a message or a command.
 const STARTS = {
+  olga: ["/find?text=or"],
   tablet: ["/kiosk?step=gone", "/kiosk?step=away", "/kiosk?step=registered"],
   gus: ["/doors/hq/lock-orion/hold"],
   carla: ["/search?text=turnstile"],
