@@ -23,12 +23,11 @@ const VIEWERS = ["rita", "otto", "gus", "olga"];
 const GERMANS = ["anna", "wanda", "ada", "gus"];
 // Pages that people reach through a form, a message or a command.
 const STARTS = {
-  olga: ["/find?text=or"],
   tablet: ["/kiosk?step=gone", "/kiosk?step=away", "/kiosk?step=registered"],
   gus: ["/doors/hq/lock-orion/hold"],
   carla: ["/search?text=turnstile"],
   otto: ["/audit/file?search=turnstile"],
-  olga: ["/style", "/machine", "/flows/start?flow=spalla%2Fmaterial-pass", "/people/anna%40example.com/doors", "/doors/hq/lock-orion/connect", "/muster/hq/not-reached", "/emergency", "/flows/library/spalla%2Fvisitor"],
+  olga: ["/style", "/find?text=or", "/machine", "/flows/start?flow=spalla%2Fmaterial-pass", "/people/anna%40example.com/doors", "/doors/hq/lock-orion/connect", "/muster/hq/not-reached", "/emergency", "/flows/library/spalla%2Fvisitor"],
 };
 // The control centre reads its own pages, the console of a building, and the pages that these link to. The operator reads the rest.
 const OF_CONTROL_CENTRE = /^\/(fleet|events|reports|rollouts|meshes|operators|lockdowns|search|account|doors\?)/;
