@@ -2,7 +2,7 @@
 import js from "@eslint/js";
 import globals from "globals";
 
-const BROWSER = "gateway/{ui/assets,demo/src/page}/**";
+const BROWSER = "gateway/{ui/assets,demo/assets/page}/**";
 
 /** @type {import("eslint").Linter.Config[]} */
 export default [

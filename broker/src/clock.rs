@@ -6,7 +6,10 @@
 
 use parking_lot::Mutex;
 use spalla_shared::time::Timestamp;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+
+static BEHIND_MS: AtomicU64 = AtomicU64::new(0);
 
 /// The time of this process; never goes backwards. For deadlines within the process, such as
 /// [`crate::message::Message::expires_at`].
@@ -19,8 +22,18 @@ pub fn now() -> Timestamp {
 
 /// The system's wall clock in whole milliseconds. For times that people read or that other machines compare.
 pub fn wall_now() -> Timestamp {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or(Duration::ZERO);
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or(Duration::ZERO).saturating_sub(behind());
     Timestamp(i64::try_from(since.as_millis()).unwrap_or(i64::MAX))
+}
+
+/// Puts the clock of this process into the past. Only the demo does so, for the history of gateways that it has just created.
+pub fn set_behind(behind: Duration) {
+    BEHIND_MS.store(u64::try_from(behind.as_millis()).unwrap_or(u64::MAX), Ordering::Relaxed);
+}
+
+/// Zero, except in the demo.
+pub fn behind() -> Duration {
+    Duration::from_millis(BEHIND_MS.load(Ordering::Relaxed))
 }
 
 /// The time left until `at`; zero if it has been reached.

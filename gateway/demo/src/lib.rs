@@ -1,42 +1,39 @@
 //! `spalla demo`: three gateway processes on this machine with simulated devices over real MQTT, a control plane, and faults. Either
-//! interactive in a terminal, or as a script (`--headless`) that verifies the guarantees and writes a report.
+//! with stories to play in a browser, or as a script (`--headless`) that verifies the guarantees and writes a report.
 //!
 //! The demo uses a mesh as any operator does: through the command line, the public API and MQTT. It starts all gateways and commands with
 //! the executable that it runs in.
 
-mod cloud;
-mod device;
-mod environment;
-mod failover_proxy;
-mod filled_day;
-mod followed_visitor;
-mod gateway_process;
-pub mod hikvision;
-mod http_server;
-mod living_building;
+mod assets;
+mod company;
+mod devices;
+mod headless;
 mod measure;
-mod mesh_api;
-mod observations;
-mod opened;
-mod other_systems;
+mod mesh;
+mod network;
+mod pages;
+pub mod past;
 mod people;
-pub mod ports;
-pub mod proxy;
-mod report;
-mod screen;
-mod script;
-mod seats;
-mod sensors;
-mod staff;
-mod start_page;
-mod visitors;
+mod stories;
+mod systems;
+mod terminal;
+
+pub use devices::hikvision;
+pub use network::{ports, proxy};
 
 use anyhow::{Context, Result, bail};
-use std::io::IsTerminal;
+use company::visitors::Visitors;
+use company::{filled_day, living_building};
+use mesh::environment::Environment;
+use spalla_broker::clock;
+use spalla_shared::time::Timestamp;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
+use std::time::Duration;
+use stories::player::Player;
 
+const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 /// Maximum number of visits per run.
 const VISITS_MAX: u64 = 1_000;
 
@@ -58,7 +55,7 @@ enum Timing {
 
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// Run a script with faults instead of the interactive screen. Exit code 0 only if all guarantees held.
+    /// Run a script with faults instead of the start page. Exit code 0 only if all guarantees held.
     #[arg(long)]
     headless: bool,
     /// Measure latencies, throughput, failover time and memory, and print a table. Without PART: all parts, in some minutes.
@@ -73,12 +70,25 @@ pub struct Args {
     /// Output file for the JSON report of the script [default: standard output].
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
+    /// Days for which the company has worked when the start page opens.
+    #[arg(long, value_name = "DAYS", default_value_t = 30, value_parser = clap::value_parser!(u32).range(0..=60))]
+    history: u32,
     /// Keep the folders of the gateways, including their logs, in this new folder.
     #[arg(long, value_name = "FOLDER")]
     keep: Option<PathBuf>,
     /// Run only a simulated Hikvision controller, on this port of loopback; 0 is any free one.
     #[arg(long, value_name = "PORT", exclusive = true, hide = true)]
     hikvision: Option<u16>,
+    /// Run a gateway that has no data yet, on the clock of the demo that has started it.
+    #[arg(long, value_name = "CONFIG", exclusive = true, hide = true)]
+    pub new_gateway: Option<PathBuf>,
+}
+
+impl Args {
+    /// Whether a person tries the demo in a browser.
+    fn is_interactive(&self) -> bool {
+        !self.headless && self.measure.is_none() && self.hikvision.is_none()
+    }
 }
 
 pub fn run(args: Args) -> Result<ExitCode> {
@@ -98,10 +108,10 @@ pub fn run(args: Args) -> Result<ExitCode> {
         tokio::select! {
             outcome = play(&args, &folder) => outcome,
             // Dropping the environment kills the gateways. They also stop by themselves when this process ends.
-            _ = tokio::signal::ctrl_c() => bail!("interrupted"),
+            _ = tokio::signal::ctrl_c() => if args.is_interactive() { Ok(ExitCode::SUCCESS) } else { bail!("interrupted") },
         }
     });
-    runtime.shutdown_timeout(std::time::Duration::from_secs(2));
+    runtime.shutdown_timeout(Duration::from_secs(2));
     outcome
 }
 
@@ -113,31 +123,19 @@ async fn play(args: &Args, folder: &std::path::Path) -> Result<ExitCode> {
     }
     let start = std::time::Instant::now();
     let log: Log = Arc::new(move |text: &str| eprintln!("{:7.1} s  {text}", start.elapsed().as_secs_f64()));
-    let (environment, streams) = environment::Environment::start(folder, args.timing, &*log).await?;
+    if args.is_interactive() {
+        clock::set_behind(DAY * args.history);
+    }
+    let (environment, streams) = Environment::start(folder, args.timing, &*log).await?;
     if let Some(parts) = &args.measure {
         measure::run(parts, environment, streams, folder, log).await?;
         return Ok(ExitCode::SUCCESS);
     }
-    let visitors = visitors::Visitors::new(environment.clone(), streams);
-    if !args.headless {
-        let interface = failover_proxy::start(environment.api_addresses.clone()).await?;
-        let opened = Arc::default();
-        log("filling the day");
-        let _day = filled_day::start(&environment, &visitors, &opened).await?;
-        let address = start_page::start(environment.clone(), visitors.clone(), &opened, interface).await?;
-        let address = format!("http://localhost:{}", address.port());
-        let _building = living_building::start(&environment, &visitors, &opened);
-        if std::io::stdout().is_terminal() && std::io::stdin().is_terminal() {
-            open_browser(&address);
-            screen::show(environment.clone(), visitors, &address).await?;
-        } else {
-            println!("Open {address} in a browser. Press Ctrl-C to end the demo.");
-            std::future::pending::<()>().await;
-        }
-        environment.stop().await;
-        return Ok(ExitCode::SUCCESS);
+    let visitors = Visitors::new(environment.clone(), streams);
+    if args.is_interactive() {
+        return open_company(environment, visitors, args.history, log).await;
     }
-    let report = script::play(environment, visitors, args.visits, log).await?;
+    let report = headless::script::play(environment, visitors, args.visits, log).await?;
     let text = serde_json::to_string_pretty(&report)?;
     match args.report.as_deref().filter(|path| *path != std::path::Path::new("-")) {
         Some(path) => std::fs::write(path, format!("{text}\n")).with_context(|| path.display().to_string())?,
@@ -149,14 +147,23 @@ async fn play(args: &Args, folder: &std::path::Path) -> Result<ExitCode> {
     Ok(if report.ok { ExitCode::SUCCESS } else { ExitCode::from(1) })
 }
 
-/// Opens the address if this is a desktop. Otherwise the address on the screen is enough.
-fn open_browser(address: &str) {
-    let (program, is_desktop) = match std::env::consts::OS {
-        "macos" => ("open", true),
-        _ => ("xdg-open", std::env::var_os("DISPLAY").is_some() || std::env::var_os("WAYLAND_DISPLAY").is_some()),
-    };
-    if is_desktop {
-        let quiet = std::process::Stdio::null;
-        let _ = std::process::Command::new(program).arg(address).stdin(quiet()).stdout(quiet()).stderr(quiet()).spawn();
+/// Plays the history of the company, then its present day until the process ends.
+async fn open_company(environment: Arc<Environment>, visitors: Arc<Visitors>, history_days: u32, log: Log) -> Result<ExitCode> {
+    let readers = filled_day::declare(&environment).await?;
+    let player = Player { environment: environment.clone(), opened: Arc::default(), readers };
+    if history_days > 0 {
+        log(&format!("working through the last {history_days} days"));
+        let mut saved = player.begin();
+        saved.insert("days".into(), history_days.into());
+        player.play_part("history", &mut saved).await.context("cannot play the history; start without one, with --history 0")?;
+        environment.move_clock(Timestamp(jiff::Timestamp::now().as_millisecond()).plus(1_000)).await?;
+        environment.api.forget_sessions();
     }
+    log("filling the day");
+    let _day = filled_day::start(&environment, &player.readers, &visitors, &player.opened).await?;
+    let _building = living_building::start(&environment, &visitors, &player.opened);
+    let interface = network::failover_proxy::start(environment.api_addresses.clone()).await?;
+    let address = pages::start_page::start(player, visitors, interface).await?;
+    terminal::announce(&format!("http://localhost:{}", address.port()));
+    std::future::pending().await
 }

@@ -254,17 +254,23 @@ pub fn main() -> ExitCode {
     }
 }
 
+const WEB_INTERFACE: WebInterface =
+    WebInterface { pages: spalla_ui::router, letters: spalla_ui::LETTERS, add_languages: spalla_ui::add_languages };
+
+#[cfg(feature = "demo")]
+fn run_demo(args: spalla_demo::Args) -> Result<ExitCode> {
+    let Some(config) = args.new_gateway.clone() else { return spalla_demo::run(args) };
+    spalla_demo::past::follow_clock(&spalla_node::config::Config::load(&config)?.data)?;
+    spalla_node::run::run(&config, spalla_node::run::Confirmations::TRUSTED_CLOCK, WEB_INTERFACE)
+}
+
 fn run(cli: Cli) -> Result<ExitCode> {
     let Cli { connection, json, command } = cli;
     match command {
-        Command::Run(confirmed) => spalla_node::run::run(
-            &connection.config_file(),
-            confirmed,
-            WebInterface { pages: spalla_ui::router, letters: spalla_ui::LETTERS, add_languages: spalla_ui::add_languages },
-        ),
+        Command::Run(confirmed) => spalla_node::run::run(&connection.config_file(), confirmed, WEB_INTERFACE),
         Command::Init(args) => gateways::init::run(args, json),
         #[cfg(feature = "demo")]
-        Command::Demo(args) => spalla_demo::run(args),
+        Command::Demo(args) => run_demo(args),
         #[cfg(feature = "cloud")]
         Command::Cloud(command) => gateways::cloud::run(&connection, command, json),
         Command::Login(args) => people::login::log_in(&connection, args, json),

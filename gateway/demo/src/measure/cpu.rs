@@ -1,6 +1,6 @@
 //! CPU time of processes. Linux only: reads /proc.
 
-use crate::environment::Environment;
+use crate::mesh::environment::Environment;
 use anyhow::{Context, Result};
 use std::time::Duration;
 

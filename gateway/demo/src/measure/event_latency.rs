@@ -2,7 +2,7 @@
 //! device. Measured at the device, sequentially, at the site of the leader and at that of a follower.
 
 use super::{Row, percentiles};
-use crate::environment::{Environment, SITES};
+use crate::mesh::environment::{Environment, SITES};
 use anyhow::{Context, Result};
 use serde_json::json;
 use spalla_shared::id::DeviceId;

@@ -2,7 +2,7 @@
 
 use super::throughput::start_flow;
 use super::{Row, millis};
-use crate::environment::Environment;
+use crate::mesh::environment::Environment;
 use anyhow::{Context, Result};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -1,7 +1,7 @@
 //! Memory and CPU usage of idle gateways with connected devices and deployed flows. Linux only: reads /proc.
 
 use super::{Row, cpu};
-use crate::environment::Environment;
+use crate::mesh::environment::Environment;
 use anyhow::Result;
 use std::time::Duration;
 

@@ -9,7 +9,7 @@ mod throughput;
 mod transport;
 
 use crate::Log;
-use crate::environment::{Environment, Streams};
+use crate::mesh::environment::{Environment, Streams};
 use anyhow::Result;
 use clap::ValueEnum;
 use std::path::Path;

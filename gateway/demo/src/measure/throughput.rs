@@ -1,7 +1,7 @@
 //! Throughput: flows per second. Each flow sends 10 device commands sequentially and waits for each acknowledgement.
 
 use super::{Row, cpu};
-use crate::environment::{Environment, SITES};
+use crate::mesh::environment::{Environment, SITES};
 use anyhow::{Context, Result, bail};
 use serde_json::json;
 use spalla_api::flows::GroupQuery;

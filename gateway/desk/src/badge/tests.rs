@@ -46,7 +46,7 @@ fn a_picture_is_drawn_only_from_its_own_bytes() {
     let svg = |inner: &str| format!(r#"<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9">{inner}</svg>"#).into_bytes();
     let is_drawn = |file: &[u8]| picture::logo(file, 40, 40).is_some();
     assert!(is_drawn(&std::fs::read(path).unwrap()));
-    assert!(is_drawn(include_bytes!("../../../demo/src/camera.webp")));
+    assert!(is_drawn(include_bytes!("../../../demo/src/systems/camera.webp")));
     assert!(!is_drawn(&svg(&format!(r#"<image width="9" height="9" href="{path}"/>"#))));
     assert!(!is_drawn(&svg(&format!("{}{}", "<g>".repeat(30_000), "</g>".repeat(30_000)))));
     assert!(!is_drawn(b"\xff\xd8\xff\xe0 cut off"));

@@ -88,6 +88,11 @@ pub struct Confirmations {
     rewrite_history: bool,
 }
 
+impl Confirmations {
+    /// As with `--trust-clock`.
+    pub const TRUSTED_CLOCK: Self = Self { new_mesh: false, trust_clock: true, rewrite_history: false };
+}
+
 /// The web interface is a crate of its own, which knows only the API.
 #[derive(Clone, Copy)]
 pub struct WebInterface {

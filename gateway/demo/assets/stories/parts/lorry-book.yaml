@@ -1,0 +1,15 @@
+# Purchasing orders 24 tonnes, and the stores book the lorry. Needs `lorry`: {plate, driver, phone, order, supplier, kg}.
+do:
+  - system: { path: /erp/orders, body: '${ { reference: .lorry.order, supplierName: .lorry.supplier, openKg: 24000 } }' }
+  - request:
+      at: plant
+      as: sam@example.com
+      path: /registers/lorry/entries
+      body:
+        site: plant
+        key: ${ .lorry.order }
+        values: '${ (.lorry | { plate, driver, phone, order }) + { slot: { from: ($now | todate), until: ($now + 3600 | todate) } } }'
+    save: booked
+    until: true
+  - set: { case: '${ .booked.data.id }' }
+  - { request: { at: plant, path: '${ "/entries/" + .case }' }, save: entry, until: '${ .entry.data.stage == "Expected" }' }

@@ -1,0 +1,8 @@
+//! The simulated people of the company, and their working day.
+
+pub mod filled_day;
+pub mod living_building;
+pub mod opened;
+pub mod sensors;
+pub mod staff;
+pub mod visitors;
