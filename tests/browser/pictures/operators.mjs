@@ -1,0 +1,40 @@
+// The pictures of the guides for access managers, operators, site engineers, integrators and control centres.
+
+/** @type {Record<string, import("../pictures.test.mjs").Picture>} */
+export default {
+  "access-rule": { as: "olga", at: "/access/rules/mornings" },
+  "person": { as: "olga", at: "/people/anna%40example.com" },
+  "stop-access": { as: "olga", at: "/people/ravi%40example.com", height: 420 },
+  "card-format": { as: "olga", at: "/access/card-formats/hq" },
+  "spare-cards": { as: "olga", at: "/spare-cards" },
+  "door-control": { as: "olga", at: "/doors/hq/lock-orion/control" },
+  "holidays": { as: "olga", at: "/access/holidays" },
+  "who-could-enter": { as: "olga", at: "/access/doors/hq/lock-lyra/history" },
+  "people": { as: "olga", at: "/people", height: 480 },
+  "privacy-request": { as: "olga", at: "/erasure" },
+  "import-people": { as: "olga", at: "/people/import" },
+  "access-system": { as: "olga", at: "/access/systems/stairs" },
+  "policy": { as: "olga", at: "/settings/policies/new" },
+  "area": { as: "olga", at: "/settings/areas/new" },
+
+  "checklist": { as: "olga", at: "/setup" },
+  "organisation": { as: "olga", at: "/settings/organisation" },
+  "mail-server": { as: "olga", at: "/settings/mail" },
+  "buildings": { as: "olga", at: "/buildings" },
+  "backups": { as: "olga", at: "/settings/backups" },
+
+  "add-door": { as: "emil", at: "/doors/new" },
+  "new-device": { as: "emil", at: "/devices/new" },
+  "fire-input": { as: "olga", at: "/setup/fire" },
+
+  "new-connection": { as: "olga", at: "/connections/new" },
+  "connection": { as: "olga", at: "/connections/hrms" },
+  "calendar-connection": { as: "olga", at: "/connections/new?connector=microsoft-calendar" },
+  "webhook": { as: "olga", at: "/settings/webhooks/new" },
+
+  "control-plane": { as: "carla", at: "/fleet" },
+  "installations": { as: "carla", at: "/meshes" },
+  "escalation": { as: "carla", at: "/operators" },
+  "cloud-lockdown": { as: "carla", at: "/lockdowns" },
+  "rollout": { as: "carla", at: "/rollouts" },
+};
