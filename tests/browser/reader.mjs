@@ -129,6 +129,17 @@ export class Reader {
     return this.read({ address, press, typed });
   }
 
+  // The question about a form's effects on access. The gateway asks it of no script in a page, so the form is sent from outside.
+  async askFirst(address, form) {
+    const response = await this.page.request.post(address, { form, headers: { "sec-fetch-site": "same-origin" } });
+    const template = response.headers()["spalla-template"];
+    if (template) templates.add(template);
+    const html = await response.text();
+    if (!html.includes('name="effects_confirmed"')) throw new Error(`${address} has not asked: ${response.status()}`);
+    const text = await this.page.evaluate((html) => new DOMParser().parseFromString(html, "text/html").querySelector("main").textContent, html);
+    return { address, status: response.status(), problem: "", texts: text.split("\n").map((line) => line.trim()) };
+  }
+
   // The pages that links lead to from `starts`, `examples` of each kind. It follows the links that match `to`, on pages that match `within`.
   async walk({ starts, within = /./, to = /./, examples = 1 }) {
     const [seen, counts, pages] = [new Set(starts), new Map(), []];

@@ -138,7 +138,6 @@ recorded-fire-confirmed = Brand bestätigt
 recorded-panic = Notruftaste gedrückt
 
 # The table of records
-audit-help = Wer hat was wo und wann getan. Zeiten: { $zone }
 audit-time = Zeit
 audit-where = Wo
 audit-result = Ergebnis

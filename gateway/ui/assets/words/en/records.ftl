@@ -138,7 +138,6 @@ recorded-fire-confirmed = fire confirmed
 recorded-panic = panic button pressed
 
 # The table of records
-audit-help = Who did what, where and when. Times: { $zone }
 audit-time = Time
 audit-where = Where
 audit-result = Result
