@@ -103,7 +103,7 @@ async fn somebody_who_leaves_after_the_alarm_stays_on_the_roll_call_and_a_mark_l
     assert_eq!(node.api.post_with_retry("/muster/hq/marks", &marks).await.status, 200);
     let items = node.api.get("/work-items?group=mesh").await;
     let all_clear = items.data().as_array().unwrap().iter().find(|item| item["kind"] == "approval").expect("the question");
-    let page = wait_for(&gus, &format!("/my-work/{}", all_clear["id"].as_str().unwrap()), "1 missing").await;
+    let page = wait_for(&gus, &format!("/my-work/{}", all_clear["id"].as_str().unwrap()), "1 needs help").await;
     assert!(page.contains("Ida Unlisted"), "{page}");
 }
 
