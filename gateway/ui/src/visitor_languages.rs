@@ -25,9 +25,10 @@ const NAME_KEY: &str = "language-name";
 /// How the addresses of visitors' pages begin.
 const PAGES: [&str; 3] = ["/kiosk", "/guest/", "/pass/"];
 /// How the keys of the messages begin that visitors read.
-const KEYS: &str = "cancel date- elsewhere-own-pass guest- guidance- guide- kiosk- month- offline optional pass- refused- safe- scan-not-yet \
-    value-qr-code visit-badge-visitor visit-building visit-dates visit-host visit-room visit-space visit-when visitor- weekday- \
-    mail-agreement mail-calendar mail-cancellation mail-car-park mail-change mail-code mail-invitation mail-link- mail-pass";
+const KEYS: &str = "cancel date- elsewhere-own-pass guest- guidance- guide- kiosk- month- offline optional pass- refused- safe- \
+    scan-not-yet value-qr-code visit-badge-visitor visit-building visit-check-in visit-dates visit-host visit-room \
+    visit-space visit-when visitor- weekday- mail-agreement mail-calendar mail-cancellation mail-car-park \
+    mail-change mail-code mail-invitation mail-link- mail-pass";
 
 static ADDED: OnceLock<Vec<Language>> = OnceLock::new();
 
