@@ -22,6 +22,7 @@ export default {
   "mail-server": { as: "olga", at: "/settings/mail" },
   "buildings": { as: "olga", at: "/buildings" },
   "backups": { as: "olga", at: "/settings/backups" },
+  "single-sign-on": { as: "olga", at: "/settings/single-sign-on" },
 
   "add-door": { as: "emil", at: "/doors/new" },
   "new-device": { as: "emil", at: "/devices/new" },
@@ -31,6 +32,7 @@ export default {
   "connection": { as: "olga", at: "/connections/hrms" },
   "calendar-connection": { as: "olga", at: "/connections/new?connector=microsoft-calendar" },
   "webhook": { as: "olga", at: "/settings/webhooks/new" },
+  "api-tokens": { as: "olga", at: "/settings/tokens" },
 
   "control-plane": { as: "carla", at: "/fleet" },
   "installations": { as: "carla", at: "/meshes" },

@@ -16,7 +16,7 @@ const CERTIFICATE_NOTICE_MS: u64 = 28 * 24 * HOUR_MS;
 /// The longest day, and an hour to make the next backup.
 const BACKUP_AGE_MAX_MS: u64 = 26 * HOUR_MS;
 
-const CERTIFICATE: ProblemKind = ProblemKind::serious("certificate-expiring", Verb::Mesh, "/help/reference/security#rotation", 600);
+const CERTIFICATE: ProblemKind = ProblemKind::serious("certificate-expiring", Verb::Mesh, "/help/rotate-keys", 600);
 /// The second attempt is made after a quarter of an hour.
 const BACKUP_FAILED: ProblemKind = ProblemKind::serious("backup-failed", Verb::Mesh, "/settings/backups", 1_200);
 const BACKUP_OVERDUE: ProblemKind = ProblemKind::serious("backup-overdue", Verb::Mesh, "/settings/backups", 3_600);
