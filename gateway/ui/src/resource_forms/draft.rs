@@ -315,7 +315,10 @@ impl Draft {
 
     async fn page(&self, client: &Client, layout: &Layout) -> Result<Response, PageError> {
         let Self { subject, name, form, reasons, .. } = self;
-        let may_save = settings::may_change(client, subject.kind(), name.as_deref(), subject.permissions()).await?;
+        let may_change = settings::may_change(client, subject.kind(), name.as_deref(), subject.permissions()).await?;
+        // Whoever may not change a plan for all buildings can still save it as that of their own.
+        let can_be_copied = *subject == Subject::EmergencyPlans && name.as_deref().is_some_and(|name| !name.contains('/'));
+        let may_save = may_change || (can_be_copied && settings::may_change(client, subject.kind(), None, subject.permissions()).await?);
         let sections = layout.sections.iter().filter(|(_, fields)| !fields.is_empty()).map(|(section, fields)| {
             json!({ "name": section, "fields": fields.iter().map(|field| field.show(form, reasons)).collect::<Vec<_>>() })
         });
@@ -324,7 +327,7 @@ impl Draft {
             "name": name, "version": self.version, "is_saved": self.is_saved, "is_part": subject.part().is_some(), "form": form,
             "title": lookups::shown_title(form), "sections": sections.collect::<Vec<_>>(), "text": self.text, "reasons": reasons,
             "problem": self.problem, "connector": layout.connector, "may_save": may_save, "secret": null,
-            "preview": self.preview,
+            "preview": self.preview, "may_delete": may_change,
             "login": layout.login.map(|login| json!({ "name": login.name(), "fields": login.fields() })),
         });
         if let Some(name) = name
