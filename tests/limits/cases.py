@@ -139,6 +139,7 @@ CASES = [
     Case("title of a site / organisation", beyond(200), "200 characters", post("organisation"), lambda n: {"title": "x" * n}),
     Case("title of a site / address", beyond(500), "500 characters", post("sites/hq"), lambda n: {"address": "x" * n}),
     Case("logo", beyond(256 * KIB, 15), "at most 256 KiB", http("PUT", "organisation/logo"), inputs.svg),
+    Case("picture for visitors", beyond(256 * KIB, 15), "at most 256 KiB", http("PUT", "organisation/picture"), inputs.svg),
     Case("title of an area", beyond(200), "200 characters", APPLY, lambda n: resource("area", title="x" * n)),
     Case("scheduled backups", [0, *beyond(365)], "at least 1,|at most 365", APPLY,
          lambda n: {"kind": "organisation", "backups": {"enabled": True, "at": "02:00", "keep": n}}),

@@ -3,8 +3,13 @@
 /** @type {Record<string, import("../pictures.test.mjs").Picture>} */
 export default {
   "access-rule": { as: "olga", at: "/access/rules/mornings" },
-  "person": { as: "olga", at: "/people/anna%40example.com" },
-  "stop-access": { as: "olga", at: "/people/ravi%40example.com", height: 420 },
+  "person": { as: "olga", at: "/people/anna%40example.com?tab=cards" },
+  "stop-access": {
+    as: "olga",
+    at: "/people/anna%40example.com",
+    steps: (page) => page.getByRole("button", { name: "Stop access…" }).click(),
+    of: "#stop-access",
+  },
   "card-format": { as: "olga", at: "/access/card-formats/hq" },
   "spare-cards": { as: "olga", at: "/spare-cards" },
   "door-control": { as: "olga", at: "/doors/hq/lock-orion/control" },
@@ -32,11 +37,15 @@ export default {
   "connection": { as: "olga", at: "/connections/hrms" },
   "calendar-connection": { as: "olga", at: "/connections/new?connector=microsoft-calendar" },
   "webhook": { as: "olga", at: "/settings/webhooks/new" },
-  "api-tokens": { as: "olga", at: "/settings/tokens" },
+  "api-tokens": {
+    as: "olga",
+    at: "/settings/tokens",
+    steps: (page) => page.locator("#new-token").evaluate((form) => form.setAttribute("open", "")),
+  },
 
   "control-plane": { as: "carla", at: "/fleet" },
   "installations": { as: "carla", at: "/meshes" },
-  "escalation": { as: "carla", at: "/operators" },
+  "escalation": { as: "carla", at: "/operators", of: "#escalation" },
   "cloud-lockdown": { as: "carla", at: "/lockdowns" },
   "rollout": { as: "carla", at: "/rollouts" },
 };
