@@ -43,7 +43,7 @@ watch:
 
 view:
   screens:
-    - { seat: gus@plant, kind: desk, caption: Gus at the guard’s console, path: /doors?site=plant }
+    - { seat: gus@plant, kind: desk, caption: Gus at the guard’s console, path: '/doors?site=plant' }
     - { seat: sam@plant, kind: phone, caption: 'Sam’s phone, the fire warden', path: '${ if .muster then "/muster/plant" else null end }' }
     - { seat: petra.novak@plant, kind: phone, caption: 'Petra’s phone, in production', path: '${ if .muster then "/" else null end }' }
   strip: ${ .strip }

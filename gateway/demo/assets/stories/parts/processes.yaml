@@ -9,5 +9,5 @@ do:
       - request: { at: hq, path: /emergency-plans/change-over, body: {} }
       - { file: company/fire.yaml, save: text }
       - request: { at: hq, path: /apply, body: '${ .text }' }
-      - { request: { at: plant, path: /registers/lorry/board?site=plant }, until: true }
+      - { request: { at: plant, path: '/registers/lorry/board?site=plant' }, until: true }
   - set: { registers: null, text: null }
