@@ -1,7 +1,7 @@
 //! The files of the web interface (`gateway/ui/assets`). Release builds contain them; development builds read them from the folder, so that an
 //! edit is visible after a reload.
 
-use super::Ui;
+use crate::Ui;
 use axum::Router;
 use axum::extract::Path;
 use axum::http::{HeaderMap, StatusCode, header};

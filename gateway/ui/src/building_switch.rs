@@ -3,7 +3,7 @@
 //! Only its address decides which building a page is about, so a console that refreshes itself never changes its building, whatever is
 //! chosen in another window. `building_choice` makes the choice last.
 
-use crate::emergency_list::list;
+use crate::emergencies::emergency_list::list;
 use crate::segment;
 use serde::Serialize;
 use serde_json::Value;

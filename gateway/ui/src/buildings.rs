@@ -2,8 +2,8 @@
 
 mod needs;
 
-use super::client::Client;
-use super::{PageError, Ui, flows, problem_list};
+use crate::client::Client;
+use crate::{PageError, Ui, flows, problem_list};
 use axum::Router;
 use axum::response::Response;
 use axum::routing::get;

@@ -1,11 +1,14 @@
 //! Calls the public API inside this process, with the session of the person who opened the page. Pages have no other access to the gateway,
 //! so they can show and do only what the API allows this person.
 
-use super::building_switch::{BuildingSwitch, SITE_COOKIE};
-use super::error::{ApiRefusal, PageError};
-use super::form_responses::FormPage;
-use super::navigation::Navigation;
-use super::{emergency_list, templates, translations, visitor_languages};
+use crate::building_switch::{BuildingSwitch, SITE_COOKIE};
+use crate::emergencies::emergency_list;
+use crate::error::{ApiRefusal, PageError};
+use crate::form_responses::FormPage;
+use crate::navigation::Navigation;
+use crate::templates;
+use crate::visits::visitor_languages;
+use crate::words::translations;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, header};
@@ -237,7 +240,7 @@ impl Client {
         }
         let html = templates::render(template, minijinja::Value::from(Serde(values)))
             .map_err(|error| PageError::Internal(format!("{template}: {error:#}")))?;
-        let html = super::look_alikes::tell_apart(html, &self.language, &me["sites"]);
+        let html = crate::words::look_alikes::tell_apart(html, &self.language, &me["sites"]);
         // By this header, a test knows that it has read every page.
         let name = cfg!(debug_assertions).then(|| [("spalla-template", template.to_owned())]);
         Ok((name, Html(html)).into_response())
@@ -271,10 +274,10 @@ fn zone_of(me: &Value, site: Option<&str>) -> String {
     zone.unwrap_or("UTC").to_owned()
 }
 
-impl FromRequestParts<super::Ui> for Client {
+impl FromRequestParts<crate::Ui> for Client {
     type Rejection = Infallible;
 
-    async fn from_request_parts(parts: &mut Parts, ui: &super::Ui) -> Result<Self, Infallible> {
+    async fn from_request_parts(parts: &mut Parts, ui: &crate::Ui) -> Result<Self, Infallible> {
         let text = |name: header::HeaderName| parts.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
         let offered = visitor_languages::offered_at(parts.uri.path());
         let chosen = cookie(&parts.headers, LANGUAGE_COOKIE).filter(|chosen| offered.iter().any(|(code, _)| code == chosen));

@@ -1,8 +1,9 @@
 //! Keeps a form from undoing what somebody else has saved since it was opened. The form carries its first values along in the hidden field
 //! `opened`, so that only the fields that were changed in it are saved.
 
-use super::client::Client;
-use super::{PageError, translations};
+use crate::PageError;
+use crate::client::Client;
+use crate::words::translations;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};

@@ -1,6 +1,6 @@
 //! Enter in a text field presses the first submit button of its form. A form that decides something therefore begins with `ui.no_enter()`.
 
-use super::assets;
+use crate::assets;
 
 /// Parts of the addresses of forms whose only button decides something that cannot be taken back, or that acts on doors.
 const DECIDING: [&str; 6] = ["/alarms/", "/doors/", "/devices/proposals/", "/lockdowns", "/rollouts", "/flows/start"];

@@ -1,8 +1,8 @@
 //! Errors as pages: what failed, and what to do next.
 
-use super::client::Client;
-use super::error::{ApiRefusal, PageError};
-use super::segment;
+use crate::client::Client;
+use crate::error::{ApiRefusal, PageError};
+use crate::segment;
 use axum::extract::Request;
 use axum::http::StatusCode;
 use axum::middleware::Next;

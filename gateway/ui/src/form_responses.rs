@@ -6,8 +6,8 @@
 //! POST /delete     -> error   -> 303 /settings?shown=ID   -> GET -> the page that sent the form, with the reason on top
 //! ```
 
-use super::error::ApiRefusal;
-use super::{Ui, segment};
+use crate::error::ApiRefusal;
+use crate::{Ui, segment};
 use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, StatusCode, Uri, header};

@@ -2,7 +2,7 @@
 //!
 //! A role is offered the pages that it works in. That grants nothing and forbids nothing: the API decides what an address shows.
 
-use crate::emergency_list::list;
+use crate::emergencies::emergency_list::list;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use spalla_shared::verb::Verb::{
@@ -283,7 +283,7 @@ mod tests {
     fn each_entry_and_tab_has_words() {
         let titles = SECTIONS.iter().flat_map(|section| section.pages.iter().map(|page| page.title).chain([section.title]));
         for title in titles {
-            assert_ne!(crate::translations::text("en", title, &[]), title);
+            assert_ne!(crate::words::translations::text("en", title, &[]), title);
         }
     }
 }

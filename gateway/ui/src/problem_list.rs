@@ -1,7 +1,7 @@
 //! Reads the list of problems for a page.
 
-use super::client::Client;
-use super::error::ApiRefusal;
+use crate::client::Client;
+use crate::error::ApiRefusal;
 use spalla_api::mesh::problems::ListProblems;
 use spalla_shared::health::{Problem, ProblemKind};
 use spalla_shared::id::SiteId;

@@ -1,8 +1,8 @@
 //! Login, logout, language and the account of the person.
 
-use super::client::Client;
-use super::error::ApiRefusal;
-use super::{PageError, Ui};
+use crate::client::Client;
+use crate::error::ApiRefusal;
+use crate::{PageError, Ui};
 use axum::extract::{Form, Query};
 use axum::http::{HeaderMap, header};
 use axum::response::{AppendHeaders, IntoResponse, Redirect, Response};
@@ -102,11 +102,11 @@ async fn start_single_sign_on(client: Client, Query(query): Query<SignOnQuery>) 
     };
     // The browser returns to this address, and sends its cookies only there.
     if query.moved.is_empty() && !client.is_at(&returns_to) {
-        let page = format!("{returns_to}/login/single-sign-on/start?moved=yes&next={}", super::segment(&query.next));
+        let page = format!("{returns_to}/login/single-sign-on/start?moved=yes&next={}", crate::segment(&query.next));
         return Ok(Redirect::to(&page).into_response());
     }
     let value = json!([state, secret, local_path(&query.next)]).to_string();
-    let cookie = Cookie::build((SIGN_ON_COOKIE, super::segment(&value))).path("/login").http_only(true).same_site(SameSite::Lax);
+    let cookie = Cookie::build((SIGN_ON_COOKIE, crate::segment(&value))).path("/login").http_only(true).same_site(SameSite::Lax);
     let cookie = cookie.secure(client.is_secure).max_age(SIGN_ON_TIME_MAX).build();
     Ok((set_cookie(cookie), Redirect::to(&url)).into_response())
 }

@@ -1,9 +1,10 @@
 //! Renders the templates in `gateway/ui/assets/pages` and `parts`. Values are escaped for HTML. An undefined variable is an error, so that a
 //! renamed field of the API fails a test and does not leave a gap on a page.
 
-use super::times::Calendar;
-use super::translations::Words;
-use super::{assets, right_to_left, times};
+use crate::assets;
+use crate::words::times::Calendar;
+use crate::words::translations::Words;
+use crate::words::{right_to_left, times};
 use fluent_bundle::{FluentArgs, FluentValue};
 use minijinja::value::{Kwargs, ValueKind};
 use minijinja::{Environment, Error, ErrorKind, State, UndefinedBehavior, Value};
@@ -97,11 +98,11 @@ fn load() -> Environment<'static> {
     });
     environment.add_filter("sentence", move |state: &State, record: Value, names: Value| words.sentence(&language(state), &record, &names));
     environment.add_filter("detail", |state: &State, value: Value| detail(&value, &calendar(state)));
-    environment.add_filter("work_text", |state: &State, title: &str| super::work_titles::translate(&language(state), title));
+    environment.add_filter("work_text", |state: &State, title: &str| crate::work::work_titles::translate(&language(state), title));
     environment.add_filter("problem_text", |state: &State, problem: Value| write_problem(state, &problem).map(|(text, _)| text));
     environment.add_filter("problem_step", |state: &State, problem: Value| write_problem(state, &problem).map(|(_, step)| step));
     environment.add_filter("id_in", spalla_api::records::names::id_in);
-    environment.add_filter("segment", |text: &str| super::segment(text));
+    environment.add_filter("segment", |text: &str| crate::segment(text));
     environment.add_filter("plain", |text: Value| plain(&text.to_string()));
     environment.add_filter("skip_reason", |problem: &str| spalla_api::stored_sentences::read_skip_reason(problem));
     environment.add_test("comparable", spalla_api::names::is_comparable);

@@ -145,7 +145,7 @@ impl Editor {
                 // Whoever has read that can decide to replace the other change.
                 if refusal.code == ErrorCode::PreconditionFailed && self.name.is_some() {
                     self.version = client.call(ShowResource { kind: kind.into(), name }).await?.version.unwrap_or_default();
-                    self.problem = Some(json!(crate::translations::text(&client.language, "access-changed-meanwhile", &[])));
+                    self.problem = Some(json!(crate::words::translations::text(&client.language, "access-changed-meanwhile", &[])));
                 }
                 Ok(None)
             }
@@ -216,7 +216,7 @@ pub async fn free_name(client: &Client, kind: &str, stem: &str) -> Result<String
             return Ok(name);
         }
     }
-    Err(ApiRefusal::new(spalla_api::ErrorCode::Conflict, crate::translations::text(&client.language, "form-why-taken", &[])))
+    Err(ApiRefusal::new(spalla_api::ErrorCode::Conflict, crate::words::translations::text(&client.language, "form-why-taken", &[])))
 }
 
 /// The title in small letters, and its words in ASCII with hyphens between them.

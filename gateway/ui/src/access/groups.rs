@@ -3,7 +3,7 @@
 use super::editor::{Editor, Search, Typed, find_person};
 use crate::client::Client;
 use crate::forms::given;
-use crate::person_suggestions::Suggestions;
+use crate::people::person_suggestions::Suggestions;
 use crate::{PageError, Ui, segment};
 use axum::Router;
 use axum::extract::{Form, Path, Query};

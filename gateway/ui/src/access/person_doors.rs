@@ -3,7 +3,8 @@
 use super::editor::{Typed, digest, find_person, whole};
 use crate::client::{Client, ROWS_PER_REQUEST};
 use crate::forms::given;
-use crate::{ApiRefusal, PageError, Ui, segment, settings, translations};
+use crate::words::translations;
+use crate::{ApiRefusal, PageError, Ui, segment, settings};
 use axum::Router;
 use axum::extract::{Form, Path};
 use axum::response::{IntoResponse, Redirect, Response};

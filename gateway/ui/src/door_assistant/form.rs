@@ -3,11 +3,12 @@
 use super::connection::{self, Outcome};
 use crate::access::editor::{Typed, numbered_names, readable_name_of};
 use crate::client::Client;
-use crate::device_parameters::{self, Building, Parameter};
+use crate::devices::device_parameters::{self, Building, Parameter};
 use crate::error::ApiRefusal;
 use crate::forms::given;
 use crate::setup::steps::{self, Guide, Step};
-use crate::{PageError, Ui, translations};
+use crate::words::translations;
+use crate::{PageError, Ui};
 use axum::Router;
 use axum::extract::{Form, Query};
 use axum::response::Response;

@@ -8,8 +8,8 @@ mod plan;
 
 use crate::access::editor::digest;
 use crate::client::{Client, ROWS_PER_REQUEST};
-use crate::translations::text;
 use crate::upload::Upload;
+use crate::words::translations::text;
 use crate::{PageError, Ui, door_assistant, settings};
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, Multipart};

@@ -1,7 +1,7 @@
 //! The devices that a list of doors declares. Whatever the list leaves open is a question, which the page asks with a choice.
 
 use crate::access::editor::{digest, readable_name_of};
-use crate::device_parameters::OF_BUS;
+use crate::devices::device_parameters::OF_BUS;
 use serde::Serialize;
 use serde_json::{Value, json};
 use spalla_api::devices::installation::{DeviceType, DeviceTypeParameter};

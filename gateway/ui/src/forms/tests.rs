@@ -1,5 +1,5 @@
 use super::*;
-use crate::translations;
+use crate::words::translations;
 use serde_json::json;
 use spalla_shared::field::{Locale, Reason, parse_all};
 use spalla_shared::time::Timestamp;

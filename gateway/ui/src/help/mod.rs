@@ -9,8 +9,8 @@ mod html;
 mod manual;
 mod search;
 
-use super::client::Client;
-use super::{PageError, Ui};
+use crate::client::Client;
+use crate::{PageError, Ui};
 use axum::extract::{Path, Query};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Redirect, Response};

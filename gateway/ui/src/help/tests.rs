@@ -216,7 +216,7 @@ fn a_symptom_in_the_words_of_users_finds_its_troubleshooting_page_first() {
 #[test]
 fn every_error_has_an_explanation() {
     let html = render_page("reference/errors", Api::Gateway);
-    let words = crate::translations::catalogue("en");
+    let words = crate::words::translations::catalogue("en");
     for code in words.lines().filter_map(|line| line.strip_prefix("api-")?.split(' ').next()) {
         assert!(html.contains(&format!("<tr id=\"{code}\">")), "errors.md does not explain `{code}`");
     }

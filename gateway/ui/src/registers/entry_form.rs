@@ -3,7 +3,7 @@
 use super::views::register;
 use crate::client::{Client, ROWS_PER_REQUEST};
 use crate::forms::{self, Choice, Control, Typed, Widget, given};
-use crate::translations::text;
+use crate::words::translations::text;
 use crate::{ApiRefusal, PageError, Ui, segment};
 use axum::Router;
 use axum::extract::{Form, Path, Query};

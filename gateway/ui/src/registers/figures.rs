@@ -3,8 +3,9 @@
 use super::views::{register, short_fields};
 use crate::client::Client;
 use crate::forms::given;
-use crate::translations::text;
-use crate::{ApiRefusal, PageError, Ui, reports};
+use crate::records::reports;
+use crate::words::translations::text;
+use crate::{ApiRefusal, PageError, Ui};
 use axum::Router;
 use axum::extract::{Path, Query};
 use axum::response::Response;

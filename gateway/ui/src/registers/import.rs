@@ -7,8 +7,8 @@
 use super::views::register;
 use crate::client::Client;
 use crate::forms::given;
-use crate::translations::text;
 use crate::upload::Upload;
+use crate::words::translations::text;
 use crate::{PageError, Ui, segment};
 use axum::Router;
 use axum::extract::{DefaultBodyLimit, Multipart, Path};

@@ -6,7 +6,7 @@ use super::entry::Opened;
 use super::entry_form::{controls, typed_values};
 use crate::client::Client;
 use crate::forms::{self, Typed, given};
-use crate::translations::text;
+use crate::words::translations::text;
 use crate::{PageError, Ui};
 use axum::Router;
 use axum::extract::{Form, Path};

@@ -2,7 +2,7 @@
 
 use crate::client::Client;
 use crate::forms::given;
-use crate::translations::text;
+use crate::words::translations::text;
 use crate::{ApiRefusal, PageError, Ui};
 use axum::Router;
 use axum::extract::{Path, Query};
@@ -62,7 +62,7 @@ async fn overview(client: Client) -> Result<Response, PageError> {
 /// The visit as one process among the others, for whoever sees the visits of a building. Its usual time is that of the last week, whose
 /// visits are in memory.
 async fn visits(client: &Client) -> Option<Value> {
-    let periods = crate::reports::periods(&client.zone(None).await.ok()?);
+    let periods = crate::records::reports::periods(&client.zone(None).await.ok()?);
     let from = periods.iter().find(|period| period["days"] == 7)?["from"].as_str().map(str::to_owned);
     let figures =
         client.call_optional(ShowVisitFigures { query: EntryFigureQuery { from, ..EntryFigureQuery::default() } }).await.ok()?.data;

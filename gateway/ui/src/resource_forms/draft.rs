@@ -12,7 +12,8 @@ use crate::access::editor::{Typed, exists, free_name, name_of, readable_name_of}
 use crate::client::Client;
 use crate::error::ApiRefusal;
 use crate::forms::given;
-use crate::{PageError, connector_categories, segment, settings, translations};
+use crate::words::translations;
+use crate::{PageError, connector_categories, segment, settings};
 use axum::response::{IntoResponse, Redirect, Response};
 use serde_json::{Value, json};
 use spalla_api::ErrorCode;

@@ -163,7 +163,8 @@ async fn policy(client: &Client, title: Field) -> Result<Vec<(&'static str, Vec<
     // People who see only some buildings get none.
     let areas = documents(client, "area").await.unwrap_or_default();
     let areas = areas.iter().map(|area| Choice::titled(area["name"].clone(), shown_title(area)));
-    let rooms = Choice::titled(format!("{}*", Area::ROOM_PREFIX), crate::translations::text(&client.language, "form-all-rooms", &[]));
+    let rooms =
+        Choice::titled(format!("{}*", Area::ROOM_PREFIX), crate::words::translations::text(&client.language, "form-all-rooms", &[]));
     let duration = |pointer| Field::at(pointer, Select).one_of("form-duration-", &DURATIONS);
     let main = vec![
         title,

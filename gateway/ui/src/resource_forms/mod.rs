@@ -23,7 +23,8 @@ pub use subject::Subject;
 
 use crate::access::editor::Typed;
 use crate::client::Client;
-use crate::{PageError, Ui, settings, translations};
+use crate::words::translations;
+use crate::{PageError, Ui, settings};
 use axum::Router;
 use axum::extract::{Form, Query};
 use axum::http::header;

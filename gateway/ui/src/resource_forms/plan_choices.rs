@@ -4,7 +4,7 @@ use super::field::Choice;
 use super::lookups::{self, documents, shown_title};
 use crate::client::{Client, ROWS_PER_REQUEST};
 use crate::error::ApiRefusal;
-use crate::translations;
+use crate::words::translations;
 use serde_json::Value;
 use spalla_api::PageQuery;
 use spalla_api::devices::installation::{DeviceType, ListDeviceTypes};

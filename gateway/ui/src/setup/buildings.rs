@@ -3,7 +3,7 @@
 use super::steps::{self, Step};
 use crate::access::editor::Typed;
 use crate::client::Client;
-use crate::site_editor::time_zones;
+use crate::settings::site_editor::time_zones;
 use crate::{PageError, Ui};
 use axum::Router;
 use axum::extract::Form;

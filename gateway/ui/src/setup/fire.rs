@@ -74,7 +74,7 @@ async fn read_plan(client: &Client, building: &BuildingProgress) -> Result<(Valu
     };
     // Its title is read by people in an emergency.
     if building.fire_plan.is_none() {
-        plan["title"] = json!(crate::translations::text(&client.language, "plan-fire-title", &[]));
+        plan["title"] = json!(crate::words::translations::text(&client.language, "plan-fire-title", &[]));
     }
     (plan["kind"], plan["name"]) = (json!(KIND), json!(name));
     Ok((plan, version))

@@ -4,7 +4,7 @@ use super::steps;
 use crate::access::editor::{numbered_names, readable_name_of};
 use crate::client::Client;
 use crate::forms::given;
-use crate::site_editor::time_zones;
+use crate::settings::site_editor::time_zones;
 use crate::{PageError, Ui, segment};
 use axum::Router;
 use axum::extract::{Form, Query};

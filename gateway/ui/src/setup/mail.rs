@@ -2,7 +2,7 @@
 
 use super::steps::{self, Step};
 use crate::client::Client;
-use crate::mail::ServerForm;
+use crate::settings::mail::ServerForm;
 use crate::{PageError, Ui};
 use axum::Router;
 use axum::extract::Form;

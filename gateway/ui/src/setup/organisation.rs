@@ -33,7 +33,8 @@ async fn save(client: Client, form: Multipart) -> Result<Response, PageError> {
     let form = Upload::read(form).await?;
     let title = form.text("title");
     if title.is_empty() {
-        return page(&client, Some(title), Some(("title", crate::translations::text(&client.language, "setup-why-name", &[])))).await;
+        return page(&client, Some(title), Some(("title", crate::words::translations::text(&client.language, "setup-why-name", &[]))))
+            .await;
     }
     // The logo is more likely to be refused, and then nothing has changed.
     let logo = match form.file("logo") {

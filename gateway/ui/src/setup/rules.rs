@@ -31,7 +31,7 @@ struct RuleForm {
 
 async fn show(client: Client) -> Result<Response, PageError> {
     let form = RuleForm {
-        title: crate::translations::text(&client.language, "setup-rules-staff", &[]),
+        title: crate::words::translations::text(&client.language, "setup-rules-staff", &[]),
         // No door is open to everybody because somebody has overlooked a tick.
         doors: Vec::new(),
         days: ["mon", "tue", "wed", "thu", "fri"].map(String::from).to_vec(),

@@ -2,7 +2,8 @@
 
 use super::steps::{self, Step};
 use crate::client::Client;
-use crate::{ApiRefusal, PageError, Ui, qr, settings, translations};
+use crate::words::translations;
+use crate::{ApiRefusal, PageError, Ui, qr, settings};
 use axum::Router;
 use axum::extract::Form;
 use axum::response::Response;

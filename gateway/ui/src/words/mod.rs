@@ -1,0 +1,8 @@
+//! Texts, dates and labels in the language of the reader.
+
+pub mod look_alikes;
+pub mod message_words;
+pub mod problems;
+pub mod right_to_left;
+pub mod times;
+pub mod translations;
