@@ -8,10 +8,10 @@ use spalla_api::access::badges::ListBadges;
 use spalla_api::access::visits::list::{ListVisits, VisitQuery};
 use spalla_api::access::visits::rows::VisitRow;
 use spalla_api::devices::list::{DeviceQuery, DeviceRow, ListDevices};
-use spalla_api::find::{Find, MatchTotals, Matches, TEXT_LEN_MAX};
+use spalla_api::find::{Find, MatchTotals, Matches, MatchingEntry, TEXT_LEN_MAX};
 use spalla_api::names::Search;
 use spalla_api::people::list::{ListPeople, PersonQuery, PersonRow};
-use spalla_api::{ApiError, Read};
+use spalla_api::{ApiError, Page, Read};
 
 const LIMIT_DEFAULT: usize = 5;
 const LIMIT_MAX: usize = 50;
@@ -47,13 +47,12 @@ async fn find(app: App, principal: Principal, Find { query }: Find) -> Result<Re
         return Err(ApiError::invalid(format!("`text` must have 1 to {TEXT_LEN_MAX} bytes")));
     }
     let limit = query.limit.unwrap_or(LIMIT_DEFAULT).clamp(1, LIMIT_MAX);
-    // Visits are selected on another thread, while this one reads the people.
-    let (visits, people, devices) = tokio::try_join!(
-        find_visits(&app, &principal, text, limit),
+    let (people, visits, entries, devices) = tokio::try_join!(
         find_people(&app, &principal, text, limit),
+        find_visits(&app, &principal, text, limit),
+        find_entries(app.clone(), principal.clone(), text.to_owned(), limit),
         find_devices(&app, &principal, text, limit),
     )?;
-    let entries = registers::find_entries(&app, &principal, text, limit)?;
     let badges = if principal.may_call::<ListBadges>(&app) { badges::find_by_number(&app, text) } else { Vec::new() };
     let totals = MatchTotals { people: people.total, visits: visits.total, entries: entries.total, devices: devices.total };
     Ok(app.read(Matches {
@@ -92,6 +91,10 @@ async fn find_people(app: &App, principal: &Principal, text: &str, limit: usize)
     // Of the names that begin with the text, the shortest is the closest to it.
     page.data.sort_by_cached_key(|person| (person.has_left, !search.begins(&person.name), person.name.chars().count()));
     Ok(Best::first(page.data, page.total, limit))
+}
+
+async fn find_entries(app: App, principal: Principal, text: String, limit: usize) -> Result<Page<MatchingEntry>, ApiError> {
+    tokio::task::spawn_blocking(move || registers::find_entries(&app, &principal, &text, limit)).await.map_err(ApiError::internal)?
 }
 
 async fn find_devices(app: &App, principal: &Principal, text: &str, limit: usize) -> Result<Best<DeviceRow>, ApiError> {

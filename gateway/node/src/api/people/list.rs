@@ -3,7 +3,7 @@
 use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
 use spalla_api::names::Search;
-use spalla_api::people::list::{HeldRole, ListHeldRoles, ListPeople, PersonInside, PersonRow};
+use spalla_api::people::list::{HeldRole, ListHeldRoles, ListPeople, PersonInside, PersonQuery, PersonRow};
 use spalla_api::{ApiError, Page};
 use spalla_engine::State;
 use spalla_engine::core::permission::{self, Place};
@@ -19,9 +19,14 @@ pub fn routes() -> Routes {
 }
 
 pub async fn list(app: App, principal: Principal, ListPeople { query }: ListPeople) -> Result<Page<PersonRow>, ApiError> {
+    // A search reads every name. That must not take a thread from the doors.
+    tokio::task::spawn_blocking(move || list_now(&app, &principal, &query)).await.map_err(ApiError::internal)?
+}
+
+fn list_now(app: &App, principal: &Principal, query: &PersonQuery) -> Result<Page<PersonRow>, ApiError> {
     let search = query.search.as_deref().map(Search::new);
     if query.awaits_login.is_some() || query.department.is_some() || query.group.is_some() {
-        principal.require(&app, Verb::People, &Place::Everywhere)?;
+        principal.require(app, Verb::People, &Place::Everywhere)?;
     }
     let now = app.group.time_of_day().now;
     let (rows, total, next) = {
@@ -51,7 +56,7 @@ pub async fn list(app: App, principal: Principal, ListPeople { query }: ListPeop
         let total = found.len();
         let (page, next) = pagination::cut(found, query.after.as_deref(), pagination::limit(query.limit))?;
         let has_login = |id: &PersonId| state.has_password(id);
-        let recording = if sees_logins { sites_recording_presence(&state, &principal) } else { BTreeSet::new() };
+        let recording = if sees_logins { sites_recording_presence(&state, principal) } else { BTreeSet::new() };
         let inside = |id: &PersonId| {
             let seen = state.last_passage_of(id.as_str()).filter(|seen| seen.inside && recording.contains(&seen.site))?;
             Some(PersonInside { site: seen.site.to_string(), since: seen.at.into() })
@@ -69,7 +74,7 @@ pub async fn list(app: App, principal: Principal, ListPeople { query }: ListPeop
         };
         (page.iter().map(row).collect(), total, next)
     };
-    Ok(pagination::page(&app, rows, total, next))
+    Ok(pagination::page(app, rows, total, next))
 }
 
 /// The buildings that the caller may see, and in which an entry without a later exit means that somebody is inside.

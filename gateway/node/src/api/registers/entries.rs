@@ -3,7 +3,7 @@
 use super::list;
 use super::rights::{Right, Seen};
 use super::rows::Rows;
-use super::selection::{self, Found, Selection, Sought};
+use super::selection::{self, Found, Selection};
 use crate::api::access::visits::rows::recipient_name;
 use crate::api::pagination::{self, TimeKey};
 use crate::api::{App, Routes};
@@ -54,11 +54,9 @@ async fn list(app: App, principal: Principal, ListEntries { name, query }: ListE
 pub fn find_entries(app: &App, principal: &Principal, text: &str, limit: usize) -> Result<Page<MatchingEntry>, ApiError> {
     let mesh = app.group.state().read();
     let registers: Vec<Seen> = mesh.declared_registers().values().filter_map(|register| Seen::of(&mesh, principal, register)).collect();
-    let sought = Sought::new(text)?;
     let mut matches: Vec<(&Seen, Found)> = Vec::new();
     for seen in &registers {
-        let filter = selection::filter_for(app, seen, None, (None, None), &sought)?;
-        matches.extend(selection::open(app, &filter).into_iter().map(|found| (seen, found)));
+        matches.extend(selection::open_with_text(app, seen, text)?.into_iter().map(|found| (seen, found)));
     }
     let total = matches.len();
     let newest = pagination::first_sorted(matches, limit, |(_, one), (_, other)| other.position().cmp(&one.position()));

@@ -5,15 +5,14 @@ use crate::api::App;
 use spalla_api::ApiError;
 use spalla_api::names::Search;
 use spalla_api::registers::entries::EntryQuery;
-use spalla_engine::State;
 use spalla_engine::registers::queries::search_forms;
 use spalla_engine::state::register::RegisterEntry;
 use spalla_history::EntryFilter;
+use spalla_shared::field::{Field, FieldType};
 use spalla_shared::id::{InstanceId, SiteId};
 use spalla_shared::time::Timestamp;
 use spalla_shared::time_zone::WallTime;
 use spalla_shared::value::Value;
-use std::cell::OnceCell;
 use std::sync::Arc;
 
 pub const DAY_MS: i64 = 86_400_000;
@@ -33,7 +32,7 @@ impl Found {
         Self { id, entry, stopped: None }
     }
 
-    pub fn open(state: &State, id: &InstanceId, entry: &Arc<RegisterEntry>) -> Self {
+    pub fn open(state: &spalla_engine::State, id: &InstanceId, entry: &Arc<RegisterEntry>) -> Self {
         let stopped = state.problem_of_entry(id).map(|problem| problem.detail.clone().unwrap_or_else(|| problem.title.clone()));
         Self { id: id.clone(), entry: entry.clone(), stopped }
     }
@@ -57,31 +56,6 @@ pub fn day_text(at: WallTime) -> String {
     at.to_iso8601().chars().take(10).collect()
 }
 
-/// What somebody searches for, in one register or in several.
-pub struct Sought<'t> {
-    text: &'t str,
-    search: Search,
-    people: OnceCell<Vec<Value>>,
-}
-
-impl<'t> Sought<'t> {
-    pub fn new(text: &'t str) -> Result<Self, ApiError> {
-        let text = text.trim();
-        if text.len() > SEARCH_LEN_MAX {
-            return Err(ApiError::invalid(format!("`search` is longer than {SEARCH_LEN_MAX} bytes")));
-        }
-        Ok(Self { text, search: Search::new(text), people: OnceCell::new() })
-    }
-
-    /// The ids of the people with such a name. Reads all people, so only once.
-    fn people(&self, mesh: &State) -> &[Value] {
-        self.people.get_or_init(|| {
-            let named = mesh.all_people().filter(|person| self.search.finds(&person.name));
-            named.take(spalla_api::TEXTS_MAX).map(|person| Value::from(person.id.as_str())).collect()
-        })
-    }
-}
-
 /// `days`: the first and the last one.
 pub fn filter(
     app: &App,
@@ -90,18 +64,12 @@ pub fn filter(
     days: (Option<WallTime>, Option<WallTime>),
     search: Option<&str>,
 ) -> Result<EntryFilter, ApiError> {
-    filter_for(app, seen, site, days, &Sought::new(search.unwrap_or_default())?)
-}
-
-pub fn filter_for(
-    app: &App,
-    seen: &Seen,
-    site: Option<&str>,
-    days: (Option<WallTime>, Option<WallTime>),
-    sought: &Sought<'_>,
-) -> Result<EntryFilter, ApiError> {
     if let Some(site) = site.filter(|site| !seen.sites.contains(&SiteId::new(site))) {
         return Err(ApiError::not_found(format!("there is no building `{site}`, or you may not see its entries")));
+    }
+    let search = search.map(str::trim).unwrap_or_default();
+    if search.len() > SEARCH_LEN_MAX {
+        return Err(ApiError::invalid(format!("`search` is longer than {SEARCH_LEN_MAX} bytes")));
     }
     let mesh = app.group.state().read();
     let period = |site: &SiteId| {
@@ -110,17 +78,44 @@ pub fn filter_for(
         (site.clone(), from, days.1.map_or(Timestamp::MAX, |day| zone.first_instant(WallTime(day.0 + DAY_MS))))
     };
     let sites = seen.sites.iter().filter(|own| site.is_none_or(|site| own.as_str() == site)).map(period).collect();
-    let mut forms = search_forms(&seen.register, sought.text);
+    let mut forms = search_forms(&seen.register, search);
+    let typed = Search::new(search);
     // An entry has the id of a person, and people search for the name.
-    if !sought.text.is_empty() {
-        for field in seen.register.fields.iter().filter(|field| field.kind == spalla_shared::field::FieldType::Person) {
-            forms.extend(sought.people(&mesh).iter().map(|person| field.search_form(person)));
+    if !search.is_empty() {
+        for field in person_fields(seen) {
+            let named = mesh.all_people().filter(|person| typed.finds(&person.name));
+            forms.extend(named.take(spalla_api::TEXTS_MAX).map(|person| field.search_form(&Value::from(person.id.as_str()))));
         }
     }
     forms.sort();
     forms.dedup();
-    let name = sought.search.may_be_name().then(|| sought.text.to_owned());
+    let name = typed.may_be_name().then(|| search.to_owned());
     Ok(EntryFilter { register: seen.register.name.to_string(), sites, search_forms: forms, name, only_late: false })
+}
+
+fn person_fields(seen: &Seen) -> impl Iterator<Item = &Field> {
+    seen.register.fields.iter().filter(|field| field.kind == FieldType::Person)
+}
+
+/// The open entries that a search finds. Reads only the people whom these entries name, and not all, as [`filter`] must for closed ones.
+pub fn open_with_text(app: &App, seen: &Seen, text: &str) -> Result<Vec<Found>, ApiError> {
+    let search_forms = search_forms(&seen.register, text);
+    // Without a field that is searched, the filter would accept each entry.
+    if search_forms.is_empty() {
+        return Ok(Vec::new());
+    }
+    let all = filter(app, seen, None, (None, None), None)?;
+    let mut entries = open(app, &all);
+    let search = Search::new(text);
+    let with_text = EntryFilter { search_forms, name: search.may_be_name().then(|| text.to_owned()), ..all };
+    let mesh = app.group.state().read();
+    let names_a_person = |entry: &RegisterEntry| {
+        let mut people = person_fields(seen).filter_map(|field| mesh.person(entry.value(&field.name).as_str()?));
+        people.any(|person| search.finds(&person.name))
+    };
+    let now = now(app);
+    entries.retain(|found| with_text.matches(&found.entry, now) || names_a_person(&found.entry));
+    Ok(entries)
 }
 
 /// In all groups of which this gateway has a replica.

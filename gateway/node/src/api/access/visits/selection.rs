@@ -11,6 +11,7 @@ use crate::visits::parse_code;
 use spalla_api::ApiError;
 use spalla_api::access::visits::list::VisitQuery;
 use spalla_api::search_text::compact;
+use spalla_engine::State;
 use spalla_engine::core::local_time;
 use spalla_engine::state::ended_visits::{Batch, EndedVisits, Stub, Summary};
 use spalla_engine::state::journey::VisitKind;
@@ -42,7 +43,8 @@ pub(super) async fn select(app: &App, rights: &Rights, query: VisitQuery, limit:
 fn select_now(app: &App, rights: &Rights, query: &VisitQuery, limit: Option<usize>) -> Result<Selection, ApiError> {
     let now = app.group.time_of_day().now;
     let mut tally = Tally::new(query.state.as_deref().map(parse_states).transpose()?);
-    let filter = Filter::new(&app.group.state().read(), query, now)?;
+    let mesh = app.group.state().read();
+    let filter = Filter::new(&mesh, query, now)?;
     let newest = query.returning.as_deref().map(|name| newest_of_visitors(app, rights, name));
     let group = query.group.as_ref().map(|id| rights::visible(app, rights, &InstanceId::new(id))).transpose()?;
     let entry = |id: &InstanceId, visit: &Visit| {
@@ -196,6 +198,7 @@ fn newest_of_visitors(app: &App, rights: &Rights, name: &str) -> BTreeSet<Instan
 
 /// The conditions of a query, with all that they need from the mesh group.
 struct Filter<'a> {
+    mesh: &'a State,
     query: &'a VisitQuery,
     search: Option<Search>,
     /// `search` as a number plate, which people write with and without spaces.
@@ -204,18 +207,14 @@ struct Filter<'a> {
     code: Option<String>,
     /// `query.code`, as it is stored. Empty if it is no code.
     wanted_code: Option<String>,
-    /// The people whose names contain `search`.
-    hosts: BTreeSet<PersonId>,
     /// Start and end of the days at each building; `None` is for visits at no known one.
     days: BTreeMap<Option<SiteId>, (Timestamp, Timestamp)>,
 }
 
 impl<'a> Filter<'a> {
-    fn new(mesh: &spalla_engine::State, query: &'a VisitQuery, now: Timestamp) -> Result<Self, ApiError> {
+    fn new(mesh: &'a State, query: &'a VisitQuery, now: Timestamp) -> Result<Self, ApiError> {
         let typed = query.search.as_deref().map(str::trim).filter(|typed| !typed.is_empty());
         let search = typed.map(Search::new);
-        let named = search.iter().flat_map(|search| mesh.all_people().filter(move |person| search.finds(&person.name)));
-        let hosts = named.map(|person| person.id.clone()).collect();
         let mut days = BTreeMap::new();
         if let Some(day) = &query.day {
             let of_sites = mesh.declared_sites().map(|site| (Some(SiteId::new(&site.name)), site.rules.clone()));
@@ -229,7 +228,7 @@ impl<'a> Filter<'a> {
             }
         }
         let wanted_code = query.code.as_deref().map(|text| parse_code(text).unwrap_or_default());
-        Ok(Self { query, code: typed.and_then(parse_code), plate: compact(typed.unwrap_or_default()), wanted_code, search, hosts, days })
+        Ok(Self { mesh, query, code: typed.and_then(parse_code), plate: compact(typed.unwrap_or_default()), wanted_code, search, days })
     }
 
     /// Whether the days rule out each of these visits.
@@ -248,7 +247,12 @@ impl<'a> Filter<'a> {
 
     /// Whether a visit with this text can be what `search` is looking for.
     fn may_be_found(&self, text: &str, search: &Search) -> bool {
-        search.finds(text) || self.hosts.contains(text) || self.code.as_deref() == Some(text) || compact(text).contains(&self.plate)
+        search.finds(text) || self.finds_host(text, search) || self.code.as_deref() == Some(text) || compact(text).contains(&self.plate)
+    }
+
+    /// A visit has the id of its host, and people search for the name.
+    fn finds_host(&self, id: &str, search: &Search) -> bool {
+        self.mesh.person(id).is_some_and(|host| search.finds(&host.name))
     }
 
     /// `reads_values`: otherwise, a search would reveal a personal value.
@@ -272,7 +276,7 @@ impl<'a> Filter<'a> {
         let texts =
             [Some(&visit.visitor.name), visit.visitor.company.as_ref(), visit.host.as_ref().map(PersonId::as_text), visit.room.as_ref()];
         texts.into_iter().flatten().any(|text| search.finds(text))
-            || visit.host.as_ref().is_some_and(|host| self.hosts.contains(host))
+            || visit.host.as_ref().is_some_and(|host| self.finds_host(host.as_str(), search))
             || visit.visitor.plate.as_ref().is_some_and(|plate| compact(plate).contains(&self.plate))
             || self.code.is_some() && visit.journey.as_ref().is_some_and(|journey| journey.code.as_deref() == self.code.as_deref())
     }
