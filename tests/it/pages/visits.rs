@@ -358,6 +358,11 @@ impl Building {
         assert_eq!(visits.concat().matches("<strong>Earlier ").count(), OTHERS);
         let desk = self.rita.page("/visits").await;
         assert!(desk.contains("Vera Lind") && desk.contains(&format!("Show all {OTHERS}")), "a long column hides no other: {desk}");
+        let is_left_out = |name: &String| !desk.contains(&format!("<strong>{name}<"));
+        let left_out = (500..OTHERS).map(|number| format!("Earlier {number}")).find(is_left_out).expect("a visitor without a row");
+        let typed = self.rita.page(&format!("/visits?typed={}", left_out.replace(' ', "+"))).await;
+        assert!(typed.contains(&format!("<strong>{left_out}<")) && typed.contains(&format!("Show all {OTHERS}")), "{typed}");
+        assert!(!between(&typed, "card flush column-inside", "</section>").contains("nobody"), "Vera is still inside: {typed}");
         let found = self.rita.page("/visits?search=zimmer").await;
         assert!(found.contains("Vera Lind") && !found.contains("Earlier"), "{found}");
         let own = Browser::log_in(self.api(), "zoe").await.page("/visits").await;

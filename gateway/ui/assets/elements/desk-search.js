@@ -1,12 +1,18 @@
 // The search of the front desk. It has the focus, and hides the other rows while somebody types. Enter searches all visits.
+// If a column has more visitors than rows, the gateway chooses the rows for what is typed.
 
 import { search } from "./names.js";
 
 // The code of a pass is longer than any word. It opens doors, so it must not become part of an address.
 const PASS = /^[^\s@]{40,}$|\/(pass|guest)\//;
+// Milliseconds without a key. A scanner types faster, so no beginning of a code is sent.
+const PAUSE = 250;
 
 const field = /** @type {HTMLInputElement} */ (document.querySelector("main #search"));
 const desk = /** @type {HTMLElement} */ (document.querySelector("main #visits"));
+const page = /** @type {HTMLElement & { replace(ids: string[]): void }} */ (desk.closest("live-page"));
+/** @type {ReturnType<typeof setTimeout> | undefined} */
+let timer;
 
 function filter() {
   const finds = search(field.value);
@@ -15,7 +21,19 @@ function filter() {
   }
 }
 
-field.addEventListener("input", filter);
+// Later updates of the page come from the same address.
+function askGateway() {
+  const address = new URL(location.href);
+  address.searchParams.set("typed", PASS.test(field.value) ? "" : field.value);
+  page.dataset.source = address.href;
+  if (desk.querySelector("a.all")) page.replace([desk.id]);
+}
+
+field.addEventListener("input", () => {
+  filter();
+  clearTimeout(timer);
+  timer = setTimeout(askGateway, PAUSE);
+});
 // A live update brings the rows as the gateway has written them.
 new MutationObserver(filter).observe(desk, { subtree: true, childList: true, attributeFilter: ["hidden"] });
 filter();

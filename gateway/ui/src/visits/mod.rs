@@ -37,6 +37,7 @@ use spalla_api::flows::work_items::{CompleteWorkItem, WorkItemCompletion};
 use spalla_api::{Data, ErrorCode};
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
+use visit_desk::Desk;
 use visit_journey::Plan;
 
 /// Visits on one page.
@@ -68,6 +69,8 @@ struct ListQuery {
     after: String,
     /// The visit that has just been checked out.
     left: String,
+    /// What is being typed into the search of the desk.
+    typed: String,
 }
 
 /// Without a choice, reception sees today at its building, and a host all of their visits that are not over.
@@ -75,8 +78,9 @@ async fn list(client: Client, Query(query): Query<ListQuery>) -> Result<Response
     let permissions = client.me().await?.permissions;
     let is_staff = permissions.contains(&Verb::View);
     let is_plain = [&query.state, &query.search, &query.day, &query.visitor].iter().all(|text| text.trim().is_empty());
-    if is_plain && let Some(desk) = visit_desk::page(&client, &query.site, !is_staff || !query.mine.is_empty(), &query.left).await? {
-        return Ok(desk);
+    let desk = Desk { site: &query.site, is_mine: !is_staff || !query.mine.is_empty(), left: &query.left, typed: &query.typed };
+    if is_plain && let Some(page) = visit_desk::page(&client, desk).await? {
+        return Ok(page);
     }
     let day = if is_plain && is_staff { "today" } else { &query.day };
     let mut state = if is_plain && !is_staff { "open" } else { &query.state };

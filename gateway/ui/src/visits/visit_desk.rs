@@ -18,14 +18,32 @@ const COLUMN_LEN: usize = 50;
 const REFUSAL_SHOWN_MS: i64 = 15 * 60 * 1000;
 const COLUMNS: [(&str, &str); 3] = [("waiting", "waiting"), ("expected", "expected,away"), ("inside", "inside")];
 
-/// `is_mine`: the visitors of the person on any day, instead of all of today. `None`: an older gateway cannot select these.
-/// `left`: the id of the visit that has just been checked out, or empty.
-pub async fn page(client: &Client, site: &str, is_mine: bool, left: &str) -> Result<Option<Response>, PageError> {
-    let read = |states: &str| {
-        let (site, state, day) = (given(site), given(states), (!is_mine).then(|| "today".into()));
-        client.call(ListVisits { query: VisitQuery { site, state, day, mine: is_mine, limit: Some(COLUMN_LEN), ..VisitQuery::default() } })
+/// An empty text stands for none.
+pub struct Desk<'a> {
+    pub site: &'a str,
+    /// The visitors of the person on any day, instead of all of today.
+    pub is_mine: bool,
+    /// The id of the visit that has just been checked out.
+    pub left: &'a str,
+    /// What is being typed into the search. It chooses the rows of columns that are too long for the page, but changes no total.
+    pub typed: &'a str,
+}
+
+/// `None`: an older gateway cannot select these visits.
+pub async fn page(client: &Client, Desk { site, is_mine, left, typed }: Desk<'_>) -> Result<Option<Response>, PageError> {
+    let read = |states: &str, search: &str| {
+        let query = VisitQuery {
+            site: given(site),
+            state: given(states),
+            search: given(search),
+            day: (!is_mine).then(|| "today".into()),
+            mine: is_mine,
+            limit: Some(COLUMN_LEN),
+            ..VisitQuery::default()
+        };
+        client.call(ListVisits { query })
     };
-    let open = match read("waiting,expected,away,inside").await {
+    let open = match read("waiting,expected,away,inside", "").await {
         Err(refusal) if refusal.code == ErrorCode::Invalid && refusal.details.is_null() => return Ok(None),
         open => open?,
     };
@@ -35,7 +53,7 @@ pub async fn page(client: &Client, site: &str, is_mine: bool, left: &str) -> Res
     for (name, states) in COLUMNS {
         let mut column: Vec<VisitRow> = match open.next {
             None => open.data.iter().filter(|visit| states.split(',').any(|state| state == visit.state)).cloned().collect(),
-            Some(_) => read(states).await?.data,
+            Some(_) => read(states, typed).await?.data,
         };
         match name {
             "waiting" => column.sort_by_key(|visit| visit.arrived_at.map(|at| at.0)),
@@ -43,7 +61,7 @@ pub async fn page(client: &Client, site: &str, is_mine: bool, left: &str) -> Res
             _ => {}
         }
         if name == "inside" && has(&open, "back") {
-            column = [read("back").await?.data, column].concat();
+            column = [read("back", typed).await?.data, column].concat();
         }
         values[name] = column.iter().map(|visit| with_minutes(visit, now)).collect();
     }
