@@ -48,6 +48,7 @@ const CAUSES: &[Row] = &[
         Cause::Declared("{ kind: device, id: hq/panel, profile: fire-panel }", "device/hq%2Fpanel"),
     ),
     (&["devices-offline"], Cause::Declared("{ kind: device, id: hq/door, profile: tasmota-strike }", "device/hq%2Fdoor")),
+    (&["doors-uncovered"], Cause::Declared("{ kind: device, id: hq/yard, profile: shelly-gen1-strike }", "device/hq%2Fyard")),
     (
         &["holidays-run-out"],
         Cause::Changed(

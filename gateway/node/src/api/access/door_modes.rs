@@ -16,11 +16,16 @@ pub fn routes() -> Routes {
     Routes::default().serve(show)
 }
 
+/// In a lockdown or a fire, somebody has to lock or open it by hand.
+pub(crate) fn is_uncovered(door: &DoorSummary) -> bool {
+    door.lockdown_cover == Cover::None || door.fire_cover == Cover::None
+}
+
 async fn show(app: App, ShowDoorModes { site, query }: ShowDoorModes) -> Result<Read<DoorModeList>, ApiError> {
     let is_wanted: fn(&DoorSummary, bool) -> bool = match query.only.as_deref() {
         None => |_, _| true,
         Some("unconfirmed") => |door, is_stale| door.doubt.is_some() || is_stale && door.mode != DoorMode::Normal,
-        Some("uncovered") => |door, _| door.lockdown_cover == Cover::None || door.fire_cover == Cover::None,
+        Some("uncovered") => |door, _| is_uncovered(door),
         Some(other) => return Err(ApiError::invalid(format!("invalid `only` `{other}`; use unconfirmed or uncovered"))),
     };
     let named: Option<BTreeSet<&str>> = query.doors.as_deref().map(|doors| doors.split(',').collect());
@@ -32,10 +37,7 @@ async fn show(app: App, ShowDoorModes { site, query }: ShowDoorModes) -> Result<
         (site_modes(&state, &site, freshness.stale), summary::doors(&state, &site).collect::<Vec<_>>())
     };
     let fire = FireReadiness::of(&app.group.state().read(), &site);
-    let spared = fire.spared_doors(&app.group.state().read(), &site);
-    for door in all.iter_mut().filter(|door| door.fire_cover != Cover::Wiring && spared.contains(&door.id)) {
-        door.fire_cover = Cover::None;
-    }
+    fire.uncover_spared_doors(&app.group.state().read(), &site, &mut all);
     let (uncovered_in_lockdown, uncovered_titles) = count_and_name(&all, |door| door.lockdown_cover == Cover::None);
     let (offline, offline_titles) = count_and_name(&all, |door| door.is_offline && door.lockdown_cover != Cover::None);
     let uncovered_in_fire = all.iter().filter(|door| door.fire_cover == Cover::None).count();

@@ -3,8 +3,9 @@
 use crate::effects::evacuation_message::listens_to;
 use spalla_api::access::door_modes::FireFlowGap;
 use spalla_engine::State;
+use spalla_engine::doors::modes::summary::DoorSummary;
 use spalla_engine::state::precedence::EVACUATION_COMMAND;
-use spalla_shared::device::DoorModeName;
+use spalla_shared::device::{Cover, DoorModeName};
 use spalla_shared::flow::plan::{Call, Plan, RunWorkflow, Schedule, Scope, Task, TaskKind, Template};
 use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::resource::EmergencyPlan;
@@ -54,8 +55,16 @@ impl FireReadiness {
         Self { has_panel, has_release, gap, only_plans: if has_flow { Vec::new() } else { plans } }
     }
 
+    /// Only wiring covers a door that no plan for a fire releases.
+    pub fn uncover_spared_doors(&self, mesh: &State, site: &SiteId, doors: &mut [DoorSummary]) {
+        let spared = self.spared_doors(mesh, site);
+        for door in doors.iter_mut().filter(|door| door.fire_cover != Cover::Wiring && spared.contains(&door.id)) {
+            door.fire_cover = Cover::None;
+        }
+    }
+
     /// The doors that every plan for a fire leaves as they are.
-    pub fn spared_doors(&self, mesh: &State, site: &SiteId) -> BTreeSet<DeviceId> {
+    fn spared_doors(&self, mesh: &State, site: &SiteId) -> BTreeSet<DeviceId> {
         let spared_by = |plan: &Arc<EmergencyPlan>| -> BTreeSet<DeviceId> {
             mesh.preview_plan(plan, site)
                 .into_iter()

@@ -75,6 +75,11 @@ problem-fire-release-off = Die Brandfreigabe in { $place } ist ausgeschaltet
 problem-fire-release-off-step = Türen können bei einem Brand geschlossen bleiben. Geben Sie dem Gebäude einen Notfallplan für den Brandfall.
 problem-fire-release-outdated = Der Ablauf für einen Brand in { $place } ist veraltet
 problem-fire-release-outdated-step = Türen können geschlossen bleiben. Wechseln Sie zu Notfallplänen.
+problem-doors-uncovered = { $count ->
+    [one] Eine Tür in { $place } ist
+   *[other] { $count } Türen in { $place } sind
+} bei Feuer oder einer Abriegelung nicht abgedeckt
+problem-doors-uncovered-step = Sagen Sie dem Wachdienst, welche Türen von Hand zu öffnen oder zu verriegeln sind. Tut das die Verkabelung, geben Sie es bei der Tür an.
 problem-fire-panel-ignored = Die Brandfreigabe in { $place } übergeht eine Brandmeldezentrale
 problem-fire-panel-ignored-step = Türen können geschlossen bleiben. Geben Sie dem Gebäude einen Notfallplan für den Brandfall, der kein eigenes Gerät nennt und so für jeden übrigen Brand gilt.
 problem-fire-panel-unseen = Die Brandmeldezentrale { $panel } in { $place } war noch nie verbunden

@@ -75,6 +75,11 @@ problem-fire-release-off = The fire release at { $place } is off
 problem-fire-release-off-step = Doors can stay shut in a fire. Give the building an emergency plan for a fire.
 problem-fire-release-outdated = The flow for a fire at { $place } is outdated
 problem-fire-release-outdated-step = Doors can stay shut. Change to emergency plans.
+problem-doors-uncovered = { $count ->
+    [one] One door at { $place } is
+   *[other] { $count } doors at { $place } are
+} not covered in a fire or a lockdown
+problem-doors-uncovered-step = Tell the guards which doors to open or lock by hand. If the wiring does it, declare that at the door.
 problem-fire-panel-ignored = The fire release at { $place } ignores a fire alarm panel
 problem-fire-panel-ignored-step = Doors can stay shut. Give the building an emergency plan for a fire that names no device of its own, so that it takes every other fire.
 problem-fire-panel-unseen = The fire alarm panel { $panel } at { $place } has never connected

@@ -1,9 +1,11 @@
-//! A building would not release its doors in a fire. A lockdown needs no such check, because its button cannot be switched off.
+//! A building would not release its doors in a fire, or has doors that somebody must lock or open by hand in an emergency.
 
+use crate::api::access::door_modes::is_uncovered;
 use crate::api::access::fire_readiness::FireReadiness;
 use crate::api::problems::source::{Find, Source, Survey};
 use spalla_api::access::door_modes::FireFlowGap;
 use spalla_engine::State;
+use spalla_engine::doors::modes::summary::{self, DoorSummary};
 use spalla_shared::health::{Problem, ProblemKind};
 use spalla_shared::id::SiteId;
 use spalla_shared::verb::Verb;
@@ -15,8 +17,11 @@ const RELEASE_OFF: ProblemKind = ProblemKind::serious("fire-release-off", Verb::
 const RELEASE_OUTDATED: ProblemKind = ProblemKind::serious("fire-release-outdated", Verb::Flows, PLANS, PATIENCE_S);
 const PANEL_IGNORED: ProblemKind = ProblemKind::serious("fire-panel-ignored", Verb::Flows, PLANS, PATIENCE_S);
 const PANEL_UNSEEN: ProblemKind = ProblemKind::serious("fire-panel-unseen", Verb::Devices, "/devices/{subject}", PATIENCE_S);
+/// Only a notice, because many locks allow nothing else.
+const UNCOVERED: ProblemKind = ProblemKind::notice("doors-uncovered", Verb::Devices, "/doors/modes?site={site}&only=uncovered");
 
-pub const SOURCE: Source = Source { kinds: &[RELEASE_OFF, RELEASE_OUTDATED, PANEL_IGNORED, PANEL_UNSEEN], find: Find::InMesh(find) };
+pub const SOURCE: Source =
+    Source { kinds: &[RELEASE_OFF, RELEASE_OUTDATED, PANEL_IGNORED, PANEL_UNSEEN, UNCOVERED], find: Find::InMesh(find) };
 
 fn find(survey: &Survey) -> Vec<Problem> {
     let sites = survey.app.group.state().read().listed_sites();
@@ -37,6 +42,12 @@ fn find_at(mesh: &State, site: &SiteId) -> Vec<Problem> {
         return problems;
     }
     let fire = FireReadiness::of(mesh, site);
+    let mut doors: Vec<DoorSummary> = summary::doors(mesh, site).collect();
+    fire.uncover_spared_doors(mesh, site, &mut doors);
+    let uncovered = doors.into_iter().filter(is_uncovered).count();
+    if uncovered > 0 {
+        problems.push(UNCOVERED.at(site).with("count", uncovered));
+    }
     match fire.gap {
         Some(FireFlowGap::OtherPanels) => problems.push(PANEL_IGNORED.at(site)),
         Some(FireFlowGap::Outdated) => problems.push(RELEASE_OUTDATED.at(site)),
