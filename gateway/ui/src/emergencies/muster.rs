@@ -49,12 +49,12 @@ async fn choose_site(client: Client, Query(query): Query<SiteQuery>) -> Result<R
     Ok(Redirect::to(&address(&site)).into_response())
 }
 
-/// Of the person's buildings, one that is being evacuated; then the one that was chosen last; then that of this gateway.
+/// Of the person's buildings, one that is being evacuated; then that of this gateway before the others. Not the last choice of the
+/// switch: wardens begin at the siren, which can sound before a panel confirms the fire.
 async fn own_site(client: &Client) -> Result<String, ApiRefusal> {
     let me = client.me().await?;
     let own = me.sites.iter().filter(|site| !site.is_off_limits && !site.is_witness);
-    let chosen = client.chosen_site.as_deref().unwrap_or_default();
-    let first = own.min_by_key(|site| (!is_evacuated(&me, &site.name), site.name != chosen, site.name != me.site.as_str()));
+    let first = own.min_by_key(|site| (!is_evacuated(&me, &site.name), site.name != me.site.as_str()));
     Ok(first.map_or_else(|| me.site.to_string(), |site| site.name.clone()))
 }
 
