@@ -71,11 +71,13 @@ async fn set_state(
 /// For somebody who is on leave. It includes badges that were given after the page was opened.
 async fn suspend_all(client: Client, Path(person): Path<String>) -> Result<Response, PageError> {
     let badges = client.call(ListBadges { person: person.clone() }).await?.data;
+    let mut is_pending = false;
     for badge in badges.into_iter().filter(|badge| badge.state == BadgeState::Active) {
         let request = SetBadgeState { person: person.clone(), id: badge.id, body: NewBadgeState { state: BadgeState::Suspended } };
-        in_words(&client, client.call(request).await)?;
+        is_pending |= !in_words(&client, client.call(request).await)?.pending.is_empty();
     }
-    Ok(Redirect::to(&format!("/people/{}?done=badge-all-suspended", segment(&person))).into_response())
+    let done = if is_pending { "settings-pending" } else { "badge-all-suspended" };
+    Ok(Redirect::to(&format!("/people/{}?done={done}", segment(&person))).into_response())
 }
 
 /// Activates the badges in the fields `badge` if they are still suspended. One that has ended since would otherwise lose its last day.

@@ -16,6 +16,7 @@ use crate::client::Client;
 use crate::error::ApiRefusal;
 use crate::form_responses::At;
 use crate::forms::given;
+use crate::words::translations;
 use crate::{PageError, Ui, concurrent_edits, segment};
 use axum::Router;
 use axum::extract::{Form, Path, Query};
@@ -361,7 +362,7 @@ async fn invite(client: &Client, id: &str) -> Result<Response, PageError> {
         Ok(sent) => person_page(client, id, Tab::Details, json!(sent.data), None).await?,
         Err(refusal) if refusal.status == 401 => return Err(refusal.into()),
         Err(refusal) => {
-            let problem = Some(json!(super::translations::text(&client.language, "person-not-invited", &[("reason", refusal.message)])));
+            let problem = Some(json!(translations::text(&client.language, "person-not-invited", &[("reason", refusal.message)])));
             let refused = (Person::read(client, id).await?.form(), Refusal { problem, ..Refusal::default() });
             person_page(client, id, Tab::Details, Value::Null, Some(refused)).await?
         }
@@ -384,7 +385,7 @@ async fn set_active(client: &Client, person: &str, is_active: bool, version: Opt
     }
     // An older gateway.
     let declared = Person { active: Some(is_active), ..Person::read(client, person).await? };
-    Ok(super::settings::is_pending(&client.apply_version(declared.document(), declared.version.as_deref()).await?))
+    Ok(crate::settings::is_pending(&client.apply_version(declared.document(), declared.version.as_deref()).await?))
 }
 
 /// `login-code`, `login-mail`, `remove-login`, `end-sessions`, `leave` or `return`.
@@ -400,7 +401,7 @@ async fn operate(
             Ok(false) => format!("person-{action}"),
             // The page has the form for a block, which needs no other building.
             Err(PageError::Api(ApiRefusal { code: ErrorCode::NoQuorum | ErrorCode::UnknownOutcome, .. })) if action == "leave" => {
-                let problem = Some(json!(super::translations::text(&client.language, "person-leave-unreachable", &[])));
+                let problem = Some(json!(translations::text(&client.language, "person-leave-unreachable", &[])));
                 let refused = (Person::read(&client, &id).await?.form(), Refusal { problem, ..Refusal::default() });
                 return person_page(&client, &id, Tab::Details, Value::Null, Some(refused)).await;
             }

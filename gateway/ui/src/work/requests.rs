@@ -46,6 +46,12 @@ async fn list(client: Client, Query(ListQuery { after }): Query<ListQuery>) -> R
     client.page("pages/requests.html", json!({ "requests": requests, "offered": offered })).await
 }
 
+/// The requests that have a form, for the inbox. A failure must not hide the work there.
+pub async fn with_form(client: &Client) -> Vec<RequestForm> {
+    let forms = client.call_optional(ListRequestForms {}).await.map(|page| page.data).unwrap_or_default();
+    forms.into_iter().filter(has_fields).collect()
+}
+
 async fn all_forms(client: &Client) -> Result<Vec<RequestForm>, ApiRefusal> {
     Ok(client.call_if_served(ListRequestForms {}).await?.map(|page| page.data).unwrap_or_default())
 }

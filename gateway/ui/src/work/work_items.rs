@@ -5,7 +5,7 @@ use crate::error::ApiRefusal;
 use crate::forms::{self, Typed};
 use crate::settings::PendingChange;
 use crate::words::translations;
-use crate::work::work_roll_calls;
+use crate::work::{requests, work_roll_calls};
 use crate::{PageError, Ui, visits};
 use axum::Router;
 use axum::extract::{Form, Path, Query};
@@ -44,7 +44,8 @@ async fn list(client: Client, Query(query): Query<ListQuery>) -> Result<Response
     let all = query.all.is_some();
     let query = WorkItemQuery { mine: !all, limit: Some(PAGE_LEN), after: query.after, ..WorkItemQuery::default() };
     let items = client.call(ListWorkItems { query }).await?;
-    client.page("pages/work.html", json!({ "items": items, "all": all })).await
+    let offered = requests::with_form(&client).await;
+    client.page("pages/work.html", json!({ "items": items, "all": all, "offered": offered })).await
 }
 
 async fn show(client: Client, Path(id): Path<WorkItemId>) -> Result<Response, PageError> {
