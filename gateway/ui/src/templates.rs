@@ -118,7 +118,7 @@ fn load() -> Environment<'static> {
 fn write_problem(state: &State, problem: &Value) -> Result<(String, String), Error> {
     let problem = serde_json::to_value(problem).and_then(serde_json::from_value::<spalla_shared::health::Problem>);
     let problem = problem.map_err(|error| Error::new(ErrorKind::InvalidOperation, format!("this is not a problem: {error}")))?;
-    Ok(super::problems::write(&language(state), &problem))
+    Ok(crate::words::problems::write(&language(state), &problem))
 }
 
 /// A value in the data of a record, as people read it: lists without brackets, and times as those of the building.
@@ -211,7 +211,7 @@ fn role_name(state: &State, text: &str, sites: Value) -> String {
     let titles = state.lookup("me").and_then(|me| me.get_attr("role_titles").ok()).unwrap_or_default();
     let title = |role: &str| {
         let key = format!("default-role-{role}");
-        let default = || Some(super::translations::text(&language(state), &key, &[])).filter(|text| *text != key);
+        let default = || Some(crate::words::translations::text(&language(state), &key, &[])).filter(|text| *text != key);
         let declared = titles.get_attr(role).ok().and_then(|title| title.as_str().map(str::to_owned));
         declared
             .or_else(default)
