@@ -1,7 +1,7 @@
 //! The name of a new door, and the types of its lock and reader.
 
 use super::connection::{self, Outcome};
-use crate::access::editor::{Typed, numbered_names, readable_name_of};
+use crate::access::editor::{Typed, exists, numbered_names, readable_name_of};
 use crate::client::Client;
 use crate::devices::device_parameters::{self, Building, Parameter};
 use crate::error::ApiRefusal;
@@ -15,8 +15,9 @@ use axum::response::Response;
 use axum::routing::get;
 use serde::Serialize;
 use serde_json::{Value, json};
-use spalla_api::devices::declared::{AddDevice, NewDevice, ShowDevice};
+use spalla_api::devices::declared::{AddDevice, NewDevice};
 use spalla_api::devices::installation::DeviceType;
+use spalla_api::devices::list::{DeviceQuery, ListDevices};
 use spalla_shared::card_format::CardFormat;
 use spalla_shared::topic::is_level;
 use std::collections::BTreeMap;
@@ -158,29 +159,32 @@ async fn add(client: Client, Query(guide): Query<Guide>, Form(typed): Form<Typed
 }
 
 /// A name that is free for the door and its reader: adding a device that exists would replace its password. `None`: the posted name is
-/// taken, or a door has this title already, and a guard could not tell the two apart.
+/// taken, or none is posted and the door has a namesake.
 async fn choose_name(client: &Client, form: &DoorForm) -> Result<Option<String>, ApiRefusal> {
     let names = match given(&form.name) {
         Some(posted) => vec![posted],
+        None if has_namesake(client, form).await? => return Ok(None),
         None => numbered_names(&readable_name_of(&form.title)),
     };
     for name in names {
-        if let Some(title) = read_title(client, &form.site, &name).await? {
-            if title.to_lowercase() == form.title.to_lowercase() {
-                return Ok(None);
-            }
-        } else if form.reader.is_empty() || read_title(client, &form.site, &format!("{name}-reader")).await?.is_none() {
+        let id = format!("{}/{name}", form.site);
+        let is_taken = exists(client, "device", &id).await?;
+        if !is_taken && (form.reader.is_empty() || !exists(client, "device", &format!("{id}-reader")).await?) {
             return Ok(Some(name));
         }
     }
     Ok(None)
 }
 
-/// `None`: there is no such device.
-async fn read_title(client: &Client, site: &str, name: &str) -> Result<Option<String>, ApiRefusal> {
-    match client.call(ShowDevice { site: site.into(), name: name.into() }).await {
-        Ok(device) => Ok(Some(device.data.title)),
-        Err(refusal) if refusal.status == 404 => Ok(None),
-        Err(refusal) => Err(refusal),
-    }
+/// Whether a door of the building has this title. Pages show only titles, so a guard could open the wrong one of the two.
+async fn has_namesake(client: &Client, form: &DoorForm) -> Result<bool, ApiRefusal> {
+    let query = DeviceQuery {
+        site: Some(form.site.clone()),
+        search: Some(form.title.clone()),
+        limit: Some(spalla_api::PAGE_LEN_MAX),
+        ..DeviceQuery::default()
+    };
+    let title = form.title.to_lowercase();
+    let devices = client.call(ListDevices { query }).await?.data;
+    Ok(devices.iter().any(|device| device.is_door && device.title.to_lowercase() == title))
 }

@@ -35,6 +35,8 @@ pub struct Draft {
     form: Value,
     /// The form shows what is declared, and not only its defaults.
     is_saved: bool,
+    /// The form was sent, and comes back open.
+    is_posted: bool,
     /// `Some`: the tab with the YAML is open.
     text: Option<String>,
     reasons: Reasons,
@@ -48,7 +50,7 @@ impl Draft {
     pub fn new(subject: Subject, form: Value) -> Self {
         let version = String::new();
         let reasons = Reasons::new();
-        Self { subject, name: None, version, form, is_saved: false, text: None, reasons, problem: None, preview: None }
+        Self { subject, name: None, version, form, is_saved: false, is_posted: false, text: None, reasons, problem: None, preview: None }
     }
 
     /// Also opens what needs no declaration: a default role, and the settings of the organisation.
@@ -109,6 +111,7 @@ impl Draft {
     pub async fn submit(mut self, client: &Client, typed: &Typed) -> Result<Response, PageError> {
         let mut layout = Layout::of(client, self.subject, &self.form, self.name.is_none()).await?;
         self.version = typed.text("version");
+        self.is_posted = true;
         let saved = if typed.text("tab") == "yaml" {
             self.text = Some(typed.text("text"));
             self.save_text(client, typed.text("text")).await
@@ -328,7 +331,7 @@ impl Draft {
             "name": name, "version": self.version, "is_saved": self.is_saved, "is_part": subject.part().is_some(), "form": form,
             "title": lookups::shown_title(form), "sections": sections.collect::<Vec<_>>(), "text": self.text, "reasons": reasons,
             "problem": self.problem, "connector": layout.connector, "may_save": may_save, "secret": null,
-            "preview": self.preview, "may_delete": may_change,
+            "preview": self.preview, "may_delete": may_change, "is_posted": self.is_posted,
             "login": layout.login.map(|login| json!({ "name": login.name(), "fields": login.fields() })),
         });
         if let Some(name) = name

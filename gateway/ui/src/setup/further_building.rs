@@ -72,16 +72,18 @@ async fn add(client: Client, Query(existing): Query<Existing>, Form(form): Form<
     let others: Vec<_> =
         progress.buildings.iter().filter(|known| known.has_gateway || existing.site.as_ref() != Some(&known.name)).collect();
     let is_free = |name: &String| others.iter().all(|known| known.name != *name);
+    let title = form.title.trim().to_lowercase();
     let names = match given(&form.name).or_else(|| existing.site.clone()) {
         Some(name) => vec![name],
+        // Pages show only titles, so a guard could lock down the wrong one of two namesakes.
+        None if others.iter().any(|known| known.title.to_lowercase() == title) => Vec::new(),
         None => numbered_names(&readable_name_of(&form.title)),
     };
     let name = names.into_iter().find(is_free).unwrap_or_default();
-    let has_namesake = others.iter().any(|known| known.title.to_lowercase() == form.title.trim().to_lowercase());
     let mut why = BTreeMap::new();
-    if form.title.trim().is_empty() {
+    if title.is_empty() {
         why.insert("title", "setup-why-name");
-    } else if name.is_empty() || has_namesake {
+    } else if name.is_empty() {
         why.insert("title", "building-why-taken");
     } else if !is_name(&name) || !is_plain(&name) {
         why.insert("title", "building-why-name");
