@@ -129,6 +129,7 @@ async fn export(client: Client, Query(search): Query<Search>) -> Result<Response
     let mut values = values(&client, &search, found, Some(proof)).await?;
     let now = jiff::Timestamp::now();
     (values["now"], values["too_common"]) = (json!(now.to_string()), json!(selection.too_common));
+    values["is_lasting"] = json!(true);
     let disposition = format!("attachment; filename=\"records-{}.html\"", now.strftime("%Y-%m-%d"));
     Ok(([(header::CONTENT_DISPOSITION, disposition)], client.page("pages/audit_file.html", values).await?).into_response())
 }

@@ -4,7 +4,7 @@
 
 use crate::words::translations::{Words, counted};
 use fluent_bundle::FluentArgs;
-use jiff::civil::{Date, DateTime};
+use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
 use minijinja::Value;
@@ -63,9 +63,12 @@ impl Calendar {
         Self { today: None, ..self }
     }
 
-    /// `14:30` or `2:30 pm`.
+    /// `14:30` or `2:30 pm`. It also takes an hour without a day, as schedules have them: from `00:00` to `24:00`.
     pub fn time(&self, at: &Value) -> String {
-        local(at, &self.zone).map(|at| self.write_time(&at)).unwrap_or_default()
+        match local(at, &self.zone) {
+            Some(at) => self.write_time(&at),
+            None => at.as_str().and_then(|hour| self.write_hour(hour)).unwrap_or_default(),
+        }
     }
 
     /// `14:30:05` or `2:30:05 pm`.
@@ -114,6 +117,11 @@ impl Calendar {
 
     fn write_time(&self, at: &Zoned) -> String {
         at.strftime(if self.has_twelve_hours { "%-I:%M %P" } else { "%H:%M" }).to_string()
+    }
+
+    fn write_hour(&self, hour: &str) -> Option<String> {
+        let time = if hour == "24:00" { Time::midnight() } else { Time::strptime("%H:%M", hour).ok()? };
+        Some(if self.has_twelve_hours { time.strftime("%-I:%M %P").to_string() } else { hour.to_owned() })
     }
 
     /// For the beginning of a line: `Today`, `Tomorrow`, `Yesterday`, or else as [`Self::write_weekday`].
@@ -246,6 +254,13 @@ mod tests {
             let line = own.period(&today, &Value::from(()), false);
             assert_eq!([line, own.day_time(&today), own.exact_time(&today), own.day_time(&monday), own.date(&monday)], expected);
         }
+    }
+
+    #[test]
+    fn the_hours_of_a_schedule_are_written_in_the_way_of_the_reader() {
+        let written = |locale: &str| ["07:30", "12:00", "24:00", "Gate"].map(|hour| calendar(locale, "Asia/Tokyo").time(&hour.into()));
+        assert_eq!(written("en-US"), ["7:30 am", "12:00 pm", "12:00 am", ""]);
+        assert_eq!(written("de"), ["07:30", "12:00", "24:00", ""]);
     }
 
     #[test]
