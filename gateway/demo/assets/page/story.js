@@ -37,6 +37,8 @@ function build({ title, steps, view }) {
     figure.querySelector("iframe")?.setAttribute("title", caption);
     figure.querySelector("iframe")?.setAttribute("data-seat", seat);
     one(".strip").before(figure);
+    // A person must log in before their building is cut off.
+    fetch(`/seat/${seat}?/ui/style.css`, { mode: "no-cors" });
   }
 }
 

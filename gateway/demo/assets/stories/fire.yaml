@@ -5,7 +5,7 @@ steps:
     text: A cable burns first. The plant loses the other buildings and the cloud.
     do:
       - play: processes
-      - set: { site: plant, sent: [], began: '${ $now }' }
+      - set: { site: plant, people: [ gus, greta, sam ], sent: [], began: '${ $now }' }
       - play: cut-off
   - name: alarm
     title: Confirm the fire

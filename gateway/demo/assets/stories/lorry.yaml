@@ -7,6 +7,7 @@ steps:
       - play: processes
       - set:
           site: plant
+          people: [ sam ]
           sent: []
           began: ${ $now }
           lorry: { plate: HVL-G 305, driver: Dora Lang, phone: '${ "+49155\($now % 100000000)" }', order: '${ "PO-\($now % 100000)" }', supplier: Jena Glass, kg: 23280 }

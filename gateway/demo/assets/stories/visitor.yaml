@@ -4,7 +4,7 @@ steps:
     title: Invite
     text: Rita invites a visitor for Anna. Each screen is the real product, with its own login.
     do:
-      - set: { site: hq, sent: [], began: '${ $now }' }
+      - set: { site: hq, people: [ rita, anna ], sent: [], began: '${ $now }' }
       - request:
           at: hq
           as: rita@example.com
@@ -88,7 +88,8 @@ view:
     - { seat: visitor, kind: phone, caption: Ida’s phone, path: '${ if .page then "\(.page)?step=\(.visit.steps | length)" else null end }' }
   strip: ${ .strip }
   proof: ${ .proof }
-  visit: '${ { id, page, state: .visit.data.state, has_pass: (.pass != null) } }'
+  visit: >-
+    ${ { id, page, state: .visit.data.state, has_id: (.visit.data.journey.id_check != null), has_pass: (.pass != null) } }
 
 abandon:
   - fault: restore

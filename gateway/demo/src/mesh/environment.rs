@@ -70,6 +70,8 @@ const RESOURCES: &[&str] = &[
 const REFERS_TO_DEVICES: [&str; 3] = ["kind: area", "kind: site", "kind: settings"];
 /// The address of the camera in `config/three-buildings`. The demo has a picture instead.
 const CAMERA: &str = "http://goods-camera.plant.example/still.jpg";
+/// The addresses of the ERP and the fleet system there. The demo calls only its own server.
+const GOODS_GATE_SYSTEMS: [&str; 2] = ["http://127.0.0.1:8092", "http://127.0.0.1:8091"];
 
 pub struct Environment {
     pub gateways: Mutex<Vec<GatewayProcess>>,
@@ -159,9 +161,8 @@ impl Environment {
         log("adding and connecting the devices");
         let observations = Arc::new(Observations::default());
         let (action_tx, device_actions) = mpsc::channel(ACTIONS_LEN_MAX);
-        let connected =
-            connect_devices(&api, &gateways, &devices, &observations, action_tx, &format!("http://{webhook}/camera"), deadline).await?;
         let services = format!("http://{webhook}");
+        let connected = connect_devices(&api, &gateways, &devices, &observations, action_tx, &services, deadline).await?;
         let connections = assets::text("company/other_systems.yaml")?;
         for text in [connections.as_str(), include_str!("../../../../config/library/settings/booked-visit.yaml")] {
             api.apply(&text.replace("ADDRESS", &services), deadline).await?;
@@ -337,12 +338,14 @@ async fn connect_devices(
     devices: &[DeviceWithProfile],
     observations: &Arc<Observations>,
     action_tx: mpsc::Sender<(DeviceId, CommandPayload)>,
-    camera: &str,
+    services: &str,
     deadline: Instant,
 ) -> Result<BTreeMap<DeviceId, Device>> {
     for kind in iter::once("kind: device").chain(REFERS_TO_DEVICES) {
         for text in RESOURCES.iter().filter(|text| text.contains(kind)) {
-            api.apply(&text.replace(CAMERA, camera), deadline).await?;
+            let text = text.replace(CAMERA, &format!("{services}/camera"));
+            let text = GOODS_GATE_SYSTEMS.iter().fold(text, |text, address| text.replace(address, services));
+            api.apply(&text, deadline).await?;
         }
     }
     for (device, _) in devices {

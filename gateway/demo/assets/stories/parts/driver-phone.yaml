@@ -2,5 +2,7 @@
 do:
   - { system: { path: /messages }, save: messages }
   - set:
-      link: ${ .lorry.phone as $phone | first(.messages[] | select(.to == $phone) | .data.link // empty | sub("^https?://[^/]+"; "")) // null }
+      link: >-
+        ${ .lorry.phone as $phone
+           | first(.messages[] | select(.to | endswith($phone)) | .. | strings | capture("https?://[^/]+(?<path>/[^ \n]+)").path) // null }
       messages: null
