@@ -12,6 +12,8 @@ const SITES: [&str; 4] = ["annex", "depot", "hq", "plant"];
 const RESOURCES: &str = "
 { kind: person, id: gus, roles: [ guard ] }
 ---
+{ kind: person, id: hugo, roles: [ host ] }
+---
 document: { dsl: '1.0.3', namespace: it, name: alarm, version: '1.0.0', tags: { form: alarm }, metadata: { spalla/scope: site } }
 do: [ { ask: { call: human.approval, with: { to: 'role:guard', question: Alarm, choices: [ acknowledge ] } } } ]
 ";
@@ -28,6 +30,7 @@ async fn a_building_with_an_alarm_a_lockdown_or_without_its_gateway_is_not_good(
     api.declare(&format!("{RESOURCES}---\n{{ kind: site, name: {own}, title: R&D, time_zone: Europe/Berlin }}")).await;
     other_api.wait_for_default_flows().await;
     let gus = Browser::log_in(&api, "gus").await;
+    let host = Browser::log_in(&api, "hugo").await;
     let wait_for = async |building: &str, state: &str| {
         until(&format!("{building} shows `{state}`"), async || {
             let page = gus.page("/buildings").await;
@@ -77,6 +80,10 @@ async fn a_building_with_an_alarm_a_lockdown_or_without_its_gateway_is_not_good(
     assert!(seen_by_ida.data().as_array().expect("a list").iter().all(|problem| problem["site"] == own), "{}", seen_by_ida.text);
     let line = async || between(&gus.page("/my-work").await, "id=\"status-line\"", "</div>").to_owned();
     until("every page says what still works", async || line().await.contains("All other buildings answer.").then_some(())).await;
+    for unaffected in [host, Browser::of(ida)] {
+        let page = unaffected.page("/my-work").await;
+        assert!(!between(&page, "id=\"status-line\"", "</div>").contains("<p"), "{page}");
+    }
 }
 
 /// A gateway, and a site of whose group it has no replica. Never the first gateway, whose building is listed first in any case.

@@ -84,8 +84,12 @@ async fn suspend_all(client: Client, Path(person): Path<String>) -> Result<Respo
 async fn resume(client: Client, Path(person): Path<String>, Form(typed): Form<Typed>) -> Result<Response, PageError> {
     let shown = typed.all("badge");
     let badges = client.call(ListBadges { person: person.clone() }).await?.data;
+    let chosen: Vec<_> = badges.into_iter().filter(|badge| badge.state == BadgeState::Suspended && shown.contains(&badge.id)).collect();
+    if chosen.is_empty() {
+        return Ok(Redirect::to(&format!("/people/{}?tab=cards", segment(&person))).into_response());
+    }
     let mut is_pending = false;
-    for badge in badges.into_iter().filter(|badge| badge.state == BadgeState::Suspended && shown.contains(&badge.id)) {
+    for badge in chosen {
         let request = SetBadgeState { person: person.clone(), id: badge.id, body: NewBadgeState { state: BadgeState::Active } };
         is_pending |= !in_words(&client, client.call(request).await)?.pending.is_empty();
     }
