@@ -101,15 +101,16 @@ async fn a_change_keeps_what_the_form_does_not_show(olga: &Browser) {
 
 async fn somebody_on_leave_is_stopped_on_every_tab_until_they_are_back(olga: &Browser) {
     let page = "/people/u7";
-    assert!(olga.page(page).await.contains("Report card 4711 lost"));
+    let cards = olga.page("/people/u7?tab=cards").await;
+    assert!(cards.contains("Report card 4711 lost") && cards.contains(r#"name="state" value="suspended""#), "{cards}");
     olga.submit(page, "/people/u7/suspend", &[]).await;
     for tab in ["activity", "access", "cards", "details", "edit"] {
-        assert!(olga.page(&format!("{page}?tab={tab}")).await.contains("Suspended: Card 4711"), "{tab}");
+        assert!(olga.page(&format!("{page}?tab={tab}")).await.contains("checked>Card 4711"), "{tab}");
     }
     let shown = olga.submit(page, "/people/u7/resume", &[]).await.text;
     let badge = shown.split_once(r#"name="badge" value=""#).and_then(|(_, rest)| rest.split('"').next());
     let badge = badge.expect("a form from before the suspension activates nothing");
-    assert!(!olga.submit(page, "/people/u7/resume", &[("badge", badge)]).await.text.contains("Suspended: Card 4711"));
+    assert!(!olga.submit(page, "/people/u7/resume", &[("badge", badge)]).await.text.contains("checked>Card 4711"));
     assert_eq!(olga.api.get("/people/u7/badges").await.data()[0]["state"], "active");
     assert_eq!(olga.get("/access/passages?person=u7").await.location, "/audit/passages?person=u7");
 }
