@@ -170,7 +170,9 @@ async fn show(client: Client, Path(id): Path<String>) -> Result<Response, PageEr
     });
     let mut values = json!(found);
     values["milestones"] = json!(plan.map(|plan| visit_journey::milestones(&visit.state, plan, &found.steps)).unwrap_or_default());
-    values["visit"] = visit_desk::with_minutes(visit, jiff::Timestamp::now());
+    let now = jiff::Timestamp::now();
+    values["visit"] = visit_desk::with_minutes(visit, now);
+    values["ends_soon"] = json!(visit.until.is_some_and(|until| until.0 < Timestamp(now.as_millisecond()).plus(EXTENSION_MS)));
     (values["zone"], values["timeline"]) = (json!(visit.time_zone), json!(timeline));
     client.page("pages/visit.html", values).await
 }
