@@ -25,10 +25,11 @@ const START_TIME_MAX = 240_000;
 
 export class Demo {
   // `env`: settings of all gateways, such as `SPALLA_API__URL`. `timing`: the default has the fewest heartbeats, and the slowest failover.
-  static async start(env = {}, timing = "wan") {
+  // `history`: the days for which the company has worked.
+  static async start(env = {}, timing = "wan", history = 0) {
     const demo = new this();
     demo.folder = mkdtempSync(join(tmpdir(), "spalla-browser-"));
-    demo.process = spawn(PROGRAM, ["demo", "--timing", timing, "--keep", join(demo.folder, "demo")], {
+    demo.process = spawn(PROGRAM, ["demo", "--timing", timing, "--history", String(history), "--keep", join(demo.folder, "demo")], {
       stdio: ["ignore", "pipe", "pipe"],
       env: { ...process.env, ...env },
     });
@@ -99,6 +100,17 @@ export class Demo {
   // What the start page shows.
   async state() {
     return (await fetch(`${this.address}/state`)).json();
+  }
+
+  // What the page of a story shows.
+  async story(name) {
+    return (await fetch(`${this.address}/stories/${name}/view`)).json();
+  }
+
+  // Presses the button of a step, and returns when that is done.
+  async press(story, step) {
+    const response = await fetch(`${this.address}/stories/${story}/steps/${step}`, { method: "POST" });
+    if (!response.ok) throw new Error(`${story}, ${step}: ${await response.text()}`);
   }
 
   // The web interface of the first gateway. Unlike `interface`, it has a name, which passkeys and single sign-on need.

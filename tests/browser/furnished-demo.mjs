@@ -82,9 +82,13 @@ export class FurnishedDemo extends Demo {
     return (await this.api(`/work-items/${question.id}/link`, {})).data.path;
   }
 
-  // A step of "Follow one visitor".
+  // Plays a step of the story of a visitor, with the network repaired, and returns her visit.
   async follow(step, isDone) {
-    if (step) await until(step, async () => (await fetch(`${this.address}/follow/${step}`, { method: "POST" })).ok, WAIT_TIME_MAX);
-    return until(`the visit after ${step}`, async () => [(await this.state()).followed].find(isDone), WAIT_TIME_MAX);
+    if (step === "scan") {
+      await this.press("visitor", "cut");
+      await this.cause("restore");
+    }
+    if (step) await this.press("visitor", step);
+    return until(`the visit after ${step}`, async () => [(await this.story("visitor")).view.visit].find(isDone), WAIT_TIME_MAX);
   }
 }

@@ -510,12 +510,11 @@ test("the demo follows one visitor on three screens, each with its own login", a
   const context = await demo.browser.newContext({ viewport: { width: 1440, height: 900 }, locale: "en-GB" });
   const page = await context.newPage();
   await page.goto(`${demo.address}/follow`);
-  for (const step of ["invite", "scan"]) await page.click(`.current[data-step=${step}]`);
-  await page.locator(".current[data-step=answer]").waitFor();
+  await page.click(".current[data-step=invite]");
+  await page.locator(".current[data-step=cut]").waitFor();
   await page.frameLocator("[data-seat=anna]").locator("a[href='/account']", { hasText: "Anna Host" }).waitFor({ state: "attached" });
   await page.frameLocator("[data-seat=rita]").locator("a[href='/account']", { hasText: "Rita Reception" }).waitFor({ state: "attached" });
-  const { name } = (await (await fetch(`${demo.address}/state`)).json()).followed;
-  await page.frameLocator("[data-seat=visitor]").getByText(name).first().waitFor();
+  await page.frameLocator("[data-seat=visitor]").getByText("Ida Brandt").first().waitFor();
   const own = await page.request.get(`http://127.0.0.1:${demo.portOf("hq")}/login`);
   assert.match(own.headers()["content-security-policy"], /frame-ancestors 'none'/, "only the demo lets a page frame them");
   await context.close();

@@ -158,11 +158,13 @@ test("the pages of a visitor from the invitation to the exit, and those of links
   const id = await step("invite", (visit) => visit.page);
   await step("scan", (visit) => visit.has_id);
   await use(await demo.approvalLink(id));
-  await step(null, (visit) => visit.is_admitted && visit.has_pass);
+  await step(null, (visit) => visit.has_pass);
   const { credential } = await demo.visit(id, (visit) => visit.credential);
   await use(`/pass/${encodeURIComponent((await demo.api(`/credentials/${credential}/token`, {})).data.token)}`);
-  await step("enter", (visit) => visit.opened.length > 0);
-  await step("leave", (visit) => ["away", "gone"].includes(visit.state));
+  await demo.press("visitor", "park");
+  await step("enter", (visit) => visit.state === "inside");
+  await demo.press("visitor", "room");
+  await step("leave", (visit) => visit.state === "gone");
 
   await demo.api("/muster/hq/links", { subject: "Are you safe?", text: "Please answer." });
   const { link } = await until("the question", async () => demo.mailbox.messages.find(({ subject }) => subject === "Are you safe?"), WAIT_TIME_MAX);

@@ -1,0 +1,151 @@
+// The demo as a newcomer sees it: a month of history, three stories that end with their proof, and a process that its owner changes.
+// With WRITE_DOCS=1, it writes the pictures of the README.
+
+import assert from "node:assert/strict";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { after, before, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Demo, until } from "./demo.mjs";
+import { animate, withPalette } from "./palette-png.mjs";
+
+/** @typedef {import("playwright-core").Page} Page */
+
+// All of `gateway/docs` is part of the program, which does not show these pictures.
+const IMAGES = new URL("../../.github/images/", import.meta.url);
+const HISTORY_DAYS = 30;
+const DAY = 86_400_000;
+const STEP_TIME_MAX = 120_000;
+const PICTURE_SIZE_MAX = 1_000_000;
+// The screens of a story follow a step by their own streams.
+const SETTLE_TIME = 2_500;
+const PROOF = /^[1-9]\d* steps, [1-9]\d* systems, \d+ s without a network, nothing lost\.$/;
+
+/** @type {Demo} */
+let demo;
+
+before(async () => {
+  demo = await Demo.start({}, "wan", HISTORY_DAYS);
+});
+after(() => demo?.stop());
+
+/**
+ * @param {string} name
+ * @param {Buffer} file
+ */
+function writePicture(name, file) {
+  assert.ok(file.length < PICTURE_SIZE_MAX, `${name} has ${file.length} bytes`);
+  if (!process.env.WRITE_DOCS) return;
+  mkdirSync(IMAGES, { recursive: true });
+  writeFileSync(new URL(`${name}.png`, IMAGES), file);
+}
+
+/** @param {string} link Its words on the start page. */
+async function openStory(link) {
+  const page = await demo.page({ viewport: { width: 1360, height: 760 } });
+  page.setDefaultTimeout(STEP_TIME_MAX);
+  await page.goto(demo.address);
+  await page.getByRole("link", { name: link }).click();
+  await page.locator("[data-step]").first().waitFor();
+  return page;
+}
+
+/**
+ * Presses each button, and returns the entries of the strip.
+ * @param {Page} page
+ * @param {(step: string) => Promise<void>} [afterStep]
+ */
+async function play(page, afterStep) {
+  for (const button of await page.locator("[data-step]").all()) {
+    const step = (await button.getAttribute("data-step")) ?? "";
+    const [response] = await Promise.all([page.waitForResponse((own) => own.url().endsWith(`/steps/${step}`)), button.click()]);
+    assert.ok(response.ok(), `${step}: ${response.ok() || (await response.text())}`);
+    await page.locator(`.done[data-step=${step}]`).waitFor();
+    await afterStep?.(step);
+  }
+  await page.locator(".proof").waitFor();
+  assert.match(await page.innerText(".proof b"), PROOF);
+  assert.match(await page.innerText(".proof span"), /verified/);
+  return (await page.locator(".strip li").allInnerTexts()).map((text) => text.replace("\n", ": "));
+}
+
+async function assertCalm() {
+  const problems = async () => (await demo.api("/problems")).data.map((/** @type {{text: string}} */ { text }) => text);
+  await until("no problem stands", async () => (await problems()).length === 0, STEP_TIME_MAX).catch(() => {});
+  assert.deepEqual(await problems(), []);
+  assert.deepEqual((await demo.api("/emergencies")).data, []);
+  assert.deepEqual((await demo.api("/work-items?form=alarm")).data, []);
+}
+
+test("the company has a month of history that verifies, and no problem", async () => {
+  const [first] = (await demo.api("/audit?after=0&limit=1")).data;
+  assert.equal(Math.round((Date.now() - first.at) / DAY), HISTORY_DAYS);
+  assert.equal((await demo.api("/audit/verify")).data.result, "verified");
+  const closed = (await demo.api("/registers/lorry/entries?site=plant&state=closed")).data;
+  assert.ok(closed.length >= 15, `${closed.length} lorries`);
+  const mailbox = await demo.page();
+  await mailbox.goto(`${demo.address}/mailbox.html`);
+  await mailbox.locator("summary", { hasText: "@example." }).first().waitFor();
+  await assertCalm();
+});
+
+test("a visitor parks, enters and leaves while her building is cut off, and can come again", async () => {
+  const page = await openStory("Follow a visitor");
+  /** @type {{file: Buffer, seconds: number}[]} */
+  const frames = [];
+  const strip = await play(page, async (step) => {
+    await sleep(SETTLE_TIME);
+    frames.push({ file: await page.screenshot(), seconds: step === "proof" ? 5 : 2.5 });
+    if (step === "leave") assert.ok((await demo.state()).buildings.hq.is_cut_off);
+  });
+  assert.equal(strip[0], "Car park barrier: opened");
+  assert.ok(strip.includes("Meeting room Orion: opened"), String(strip));
+  const visit = await demo.api(`/visits/${(await demo.story("visitor")).view.visit.id}`);
+  assert.deepEqual([visit.data.state, visit.is_pass_revoked], ["gone", true]);
+  writePicture("visit-cut-off", animate(frames));
+  assert.deepEqual(await play(page), strip);
+  await assertCalm();
+  await page.context().close();
+});
+
+test("a lorry goes through camera, scale, ERP and ticket", async () => {
+  const page = await openStory("Follow a lorry");
+  const strip = await play(page);
+  const answers = ["ERP system: has the order", "ERP system: booked the goods", "Service desk: opened a ticket"];
+  for (const entry of [...answers, "Goods gate, in: opened", "Goods gate, out: opened"]) assert.ok(strip.includes(entry), String(strip));
+  await assertCalm();
+  await page.context().close();
+});
+
+test("a fire releases the doors, and ends with a roll call and the all-clear", async () => {
+  const page = await openStory("Follow a fire");
+  const strip = await play(page);
+  for (const entry of ["Office: released", "Office: locked again"]) assert.ok(strip.includes(entry), String(strip));
+  assert.equal((await demo.api("/muster/plant")).data.started_at, null);
+  await assertCalm();
+  await page.context().close();
+});
+
+test("the owner of a process adds a step in the builder, and the next entry has it", async () => {
+  const start = await demo.page({ viewport: { width: 1200, height: 680 } });
+  await start.goto(demo.address);
+  /** @type {[Page, void]} */
+  const [page] = await Promise.all([start.context().waitForEvent("page"), start.getByRole("link", { name: "Change a process" }).click()]);
+  await page.locator("flow-builder:not([aria-busy])").waitFor();
+  await page.getByRole("button", { name: "Add before “Inspect the instrument”" }).click();
+  await page.locator("dialog[open]").getByRole("button", { name: "Ask somebody" }).click();
+  const form = page.locator(".builder-panel");
+  await form.getByLabel("What to do", { exact: true }).fill("Take a photo of the damage");
+  await form.getByLabel("Who", { exact: true }).selectOption({ label: "Workshop" });
+  await sleep(SETTLE_TIME);
+  writePicture("process-builder", withPalette(await page.screenshot()));
+  await page.locator("button[name=deploy]").click();
+  await page.waitForURL(/done=flow-deployed/);
+
+  const seat = new URL(page.url()).origin;
+  await page.goto(`${seat}/registers/repair`);
+  writePicture("process-board", withPalette(await page.screenshot()));
+  await page.goto(`${seat}/registers/repair/new?site=hq`);
+  await page.getByLabel("Serial number").fill("HO-9000");
+  await page.locator("main button.primary").click();
+  await page.getByText("Take a photo of the damage").first().waitFor();
+});
