@@ -30,9 +30,8 @@ const PHONE = { width: 390, height: 844 };
 const HEIGHT_DEFAULT = 640;
 const MARGIN = 12;
 const STEP_TIME_MAX = 20_000;
-// emergency-screens.test.mjs, hospital-emergency.test.mjs and stories.test.mjs take these.
+// emergency-screens.test.mjs and hospital-emergency.test.mjs take these.
 const OF_EMERGENCIES = ["fire-employee", "fire-guard", "fire-warden", "start-emergency", "emergency-plan"];
-const OF_README = ["visit-cut-off", "process-builder", "process-board"];
 
 /** @type {Record<string, Picture>} */
 const PICTURES = { ...staff, ...operators };
@@ -96,7 +95,7 @@ for (const name of wanted.toSorted((one, other) => Number(PICTURES[one]?.last ??
 
 test("the manual has these pictures and no others, and shows each", () => {
   const files = readdirSync(MANUAL, { recursive: true, encoding: "utf8" });
-  const expected = [...Object.keys(staff), ...Object.keys(operators), ...OF_EMERGENCIES, ...OF_README].map((name) => `images/${name}.png`);
+  const expected = [...Object.keys(staff), ...Object.keys(operators), ...OF_EMERGENCIES].map((name) => `images/${name}.png`);
   assert.deepEqual(files.filter((file) => file.endsWith(".png")).sort(), expected.sort());
   const documents = [...files.filter((file) => file.endsWith(".md")), "../../README.md"];
   const pages = documents.map((file) => readFileSync(new URL(file, MANUAL), "utf8"));
