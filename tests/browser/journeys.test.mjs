@@ -386,7 +386,7 @@ test("an operator gives a person a door in three clicks, and has the form for Mi
   const page = await as("olga");
   await page.keyboard.press("Control+k");
   await page.keyboard.type("Otto");
-  await page.locator("dialog a[href^='/people/otto']").first().click();
+  await page.locator("dialog a[href^='/people/otto'][href$='tab=access']").click();
   await page.check("#set-doors [name=doors][value='hq/lock-orion']");
   await page.getByRole("button", { name: "Save the doors" }).click();
   await page.waitForURL(/otto.*done=person-doors/);

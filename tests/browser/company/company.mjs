@@ -274,8 +274,10 @@ export class Company {
     await menu.open(page, "Flows");
     await page.follow("Ready flows");
     await page.locator("a[href^='/flows/settings/spalla/visitor']").first().click();
-    const tab = page.locator(`.tabs a[href$='site=${site}']`);
-    if (await tab.isVisible()) await tab.click();
+    await page.waitForURL(/flows\/settings/);
+    // A click would also choose this building for the lists that the operator opens later.
+    const choice = await page.locator(`#building-switch a[data-site='${site}']`).evaluateAll(([link]) => link?.href);
+    if (choice) await page.goto(choice);
     for (const [name, value] of Object.entries(values)) {
       const field = await openSetting(page, name);
       if (Array.isArray(value) || typeof value === "boolean") for (const one of [value].flat()) await field.and(page.locator(`[value='${one}']`)).check();
