@@ -57,7 +57,7 @@ test("a guard checks the delivery, then a ticket is created", async () => {
   await ada.open("/");
   await company.countEffort(ada);
   company.effort = { clicks: 0, fields: 0 };
-  for (const link of ["Flows", "New flow", "Empty flow"]) await ada.follow(link);
+  for (const link of ["New flow", "Empty flow"]) await ada.follow(link);
   await ada.locator("flow-builder:not([aria-busy])").waitFor();
   await ada.getByLabel("Title").fill("Delivery check");
   await builder.add("Ask somebody", { "What to do": "Check the delivery" });

@@ -18,7 +18,7 @@ const RESOURCES: &str = "
 { kind: device, id: hq/fire-panel, profile: fire-panel }
 ";
 
-const PAGES: [&str; 5] = ["/doors?site=hq", "/doors/hq/back", "/devices/hq/back", "/doors/modes?site=hq&only=all", "/setup/fire"];
+const PAGES: [&str; 4] = ["/doors/hq/back", "/devices/hq/back", "/doors/modes?site=hq&only=all", "/setup/fire"];
 const PROMISE: &str = "The fire release is switched on";
 const GAP: &str = "Doors can stay shut in a fire";
 
@@ -106,7 +106,12 @@ async fn pages_warn_of_each_way_in_which_a_fire_leaves_doors_shut() {
             assert!(!wait_for(&olga, address, warning).await.contains(PROMISE), "{address}");
         }
         assert!(olga.page("/setup").await.contains(GAP), "{warning}");
-        assert!(gus.page("/doors?site=hq").await.contains(warning), "{warning}");
+        assert!(gus.page("/doors/hq/back").await.contains(warning), "{warning}");
+        let is_listed = async || {
+            let problems = api.get("/problems").await.text;
+            ["fire-release-off", "fire-release-outdated", "fire-panel-ignored"].iter().any(|kind| problems.contains(kind)).then_some(())
+        };
+        until("operators find it among the problems", is_listed).await;
         assert!(shown_modes(&mesh.nodes[0]).await.contains(" shut"), "{warning}");
 
         api.declare(&remedy).await;

@@ -185,7 +185,7 @@ audit-file-head = Fingerabdruck von Eintrag { $number }:
 audit-file-how = Jeder Eintrag enthält den Fingerabdruck des vorigen, und das Gateway hat für diesen Export die ganze Kette geprüft. Jedes Gateway mit diesen Einträgen hat zur selben Nummer denselben Fingerabdruck. Diese Datei ist nicht signiert: Um eine Zeile zu prüfen, suchen Sie ihre Nummer in den Rohdaten.
 
 # Reports
-activity-help = { $from } bis { $until }, gezählt im Protokoll. Zeiten: { $zone }
+activity-help = { $from } bis { $until } · { $zone }
 activity-deleted = Einträge bis { $day } wurden gelöscht. Die Zahlen enthalten nur spätere.
 activity-period = Zeitraum
 activity-days = { $days ->

@@ -185,7 +185,7 @@ audit-file-head = Fingerprint of record { $number }:
 audit-file-how = Each record contains the fingerprint of the one before it, and the gateway checked the whole chain for this export. Every gateway with these records has the same fingerprint for the same number. This file is not signed: to check a line, look up its number in the raw data.
 
 # Reports
-activity-help = { $from } to { $until }, counted in the records. Times: { $zone }
+activity-help = { $from } to { $until } · { $zone }
 activity-deleted = Records up to { $day } have been deleted. The figures count only later ones.
 activity-period = Period
 activity-days = { $days ->
