@@ -94,7 +94,7 @@ test("the export goes in as it is, once the company's own columns and status wor
   }
   await page.selectOption("#role", "");
   await preview("Update the preview");
-  assert.match(await page.innerText("#import-comes"), /Nina Reyes\s+000101\s+nina.reyes@mercy.example[^]*Abel Sotelo\s+000102[^]*Ben Okafor.*[^]*2040-04-03/);
+  assert.match(await page.innerText("#import-comes"), /Nina Reyes\s+000101\s+nina.reyes@mercy.example[^]*Abel Sotelo\s+000102[^]*Ben Okafor.*[^]*3 Apr 2040/);
   assert.match(await page.innerText("#import-inactive"), /Eva Lund/);
   await page.save("import");
   await page.press("Import 400 people");

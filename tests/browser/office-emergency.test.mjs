@@ -146,7 +146,8 @@ test("a mistyped address loses its link, and no one is told to go in while the e
   await nina.press("Invite");
   const mistyped = await office.mailbox.read("stranger@client.example", /^Invitation/);
   await office.operator.open("/visits");
-  await office.operator.follow("Edit: Yara Silva");
+  await office.operator.follow("Yara Silva");
+  await office.operator.follow("Edit", office.operator.locator("side-panel"));
   await office.operator.fill("side-panel #email", guest);
   await office.operator.click("side-panel button.primary");
   const corrected = await office.mailbox.read(guest, /./);
@@ -168,13 +169,14 @@ test("a pass that went to a wrong address is replaced", async () => {
   const page = office.operator;
   const old = await office.mailbox.read("yara@client.example", /pass/i);
   await page.open("/visits");
-  await page.follow("Edit: Yara Silva");
+  await page.follow("Yara Silva");
+  await page.follow("Edit", page.locator("side-panel"));
   await page.fill("side-panel #email", "silva@client.example");
   await page.click("side-panel button.primary");
   const fresh = await office.mailbox.read("silva@client.example", /pass/i);
   assert.ok(fresh.qrCode && old.qrCode && fresh.qrCode !== old.qrCode);
   await page.open("/visits");
-  await page.open((await page.getAttribute('a[aria-label="Edit: Yara Silva"]', "href")).replace("/edit", ""));
+  await page.open(await page.locator(".visitor .who", { hasText: "Yara Silva" }).getAttribute("href"));
   assert.match(await page.textContent("#visit-progress"), /Pass withdrawn[^]*Corrected: E-mail/);
   await page.open("/setup");
   await page.shows("not on a phone");

@@ -268,8 +268,9 @@ test("the gateway of Pune dies and is replaced without a recovery in Leeds; door
 test("how many visitors came in a month", async () => {
   const search = async (firstDay, lastDay) => {
     await priya.open("/visits");
+    await priya.more();
     for (const [field, days] of [["#day", firstDay], ["#last_day", lastDay]]) await priya.fill(field, localTime(INDIA, days * 24 * 60).slice(0, 10));
-    await priya.press("Search");
+    await priya.press("Show these days");
     await priya.waitForURL(/last_day=/);
   };
   await search(-30, 1);
