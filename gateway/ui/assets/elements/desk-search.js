@@ -3,10 +3,10 @@
 
 import { search } from "./names.js";
 
-// The code of a pass is longer than any word. It opens doors, so it must not become part of an address.
-const PASS = /^[^\s@]{40,}$|\/(pass|guest)\//;
-// Milliseconds without a key. A scanner types faster, so no beginning of a code is sent.
-const PAUSE = 250;
+// The code of a pass is longer than any word, or has ten digits. It opens doors, so it must not become part of an address.
+const PASS = /^[^\s@]{40,}$|^\d{10}$|\/(pass|guest)\//;
+// Milliseconds without a key. By then a code is whole, and id-scanner.js has taken a document out of the field, so neither is sent.
+const PAUSE = 450;
 
 const field = /** @type {HTMLInputElement} */ (document.querySelector("main #search"));
 const desk = /** @type {HTMLElement} */ (document.querySelector("main #visits"));
@@ -29,11 +29,14 @@ function askGateway() {
   if (desk.querySelector("a.all")) page.replace([desk.id]);
 }
 
-field.addEventListener("input", () => {
-  filter();
+function waitForPause() {
   clearTimeout(timer);
   timer = setTimeout(askGateway, PAUSE);
-});
+}
+
+field.addEventListener("input", filter);
+field.addEventListener("input", waitForPause);
+field.addEventListener("keyup", waitForPause);
 // A live update brings the rows as the gateway has written them.
 new MutationObserver(filter).observe(desk, { subtree: true, childList: true, attributeFilter: ["hidden"] });
 filter();
