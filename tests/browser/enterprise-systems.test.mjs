@@ -169,7 +169,7 @@ test("the badge of a visit from the calendar opens the doors of both systems, an
   await page.open(visit);
   await page.save("confirmed");
   await controller("down", { down: true });
-  await page.press("Sign out", page.locator("main"));
+  await page.press("Check out", page.locator("main"));
   await page.waitForURL(/done=/);
   assert.deepEqual(await rollCall(page, "tower"), []);
   // She comes back before the removal reaches the controller, whose times are whole seconds.
@@ -187,7 +187,7 @@ test("the badge of a visit from the calendar opens the doors of both systems, an
   assert.ok(!(await company.command("audit", "tail", "--group", "site:tower", "--json")).includes(code));
   await page.open("/visits");
   await showsIn(".column-inside", /Vera Müller[^]*Came in again/);
-  await page.press("Sign out: Vera Müller");
+  await page.press("Check out: Vera Müller");
   await until("she is off the roll call", async () => (await rollCall(page, "tower")).length === 0, TIME);
 });
 

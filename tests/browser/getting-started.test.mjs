@@ -34,7 +34,7 @@ test("one person with the program alone takes a visitor from the invitation to t
   const pass = execFileSync(PROGRAM, ["visit", "pass", id, "--config", company.sites.soho.config], { encoding: "utf8" }).trimEnd();
   await company.opens("soho/front", pass);
   await page.shows("Pass accepted at");
-  await page.press("Sign out");
+  await page.press("Check out");
   await company.staysClosed("soho/front", pass, page);
   console.log(`getting started: ${company.effort.clicks} clicks, ${company.effort.fields} fields`);
   assert.deepEqual(company.problems, []);

@@ -105,7 +105,7 @@ test("the ward admits two visitors at a bed, and the door keeps the visiting hou
   await tablet.getByText(/All places are taken.*At most 2 at a time/).waitFor();
   await tablet.save("bed-is-full");
   await openVisit("Ben Silva");
-  await send(rita, "Sign out");
+  await send(rita, "Check out");
   await atTablet("Cem Silva", "301");
   await openWork(nora, "Admit Cem Silva");
 
@@ -174,7 +174,7 @@ test("a sales representative gets in only with papers that have not expired", as
   await company.opens(WARD, await shownPass());
 });
 
-test("a group of 30 is checked in, admitted and signed out at once, and the figures count them", async () => {
+test("a group of 30 is checked in, admitted and checked out at once, and the figures count them", async () => {
   const [from, end] = [0, 120].map((minutes) => localTime(ZONE, minutes).replace("T", " "));
   const names = Array.from({ length: 31 }, (_, index) => `Student ${String.fromCharCode(65 + (index % 26))}${"xy"[Math.floor(index / 26)]}`);
   await rita.open("/visits/import");
@@ -193,7 +193,7 @@ test("a group of 30 is checked in, admitted and signed out at once, and the figu
   await rita.more();
   await rita.follow("Group of 31");
   const states = (state) => rita.locator("tr", { hasText: "Student" }).filter({ hasText: state }).count();
-  for (const [action, state] of [["Check in", "Waiting"], ["Admit", "In the building"], ["Sign out", "Left"]]) {
+  for (const [action, state] of [["Check in", "Waiting"], ["Admit", "In the building"], ["Check out", "Left"]]) {
     await rita.getByLabel(names[30]).uncheck();
     await send(rita, action);
     await until(`30 are "${state}"`, async () => (await states(state)) === 30 || void (await rita.reload()));

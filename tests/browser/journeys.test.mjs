@@ -238,7 +238,7 @@ test("reception records a visitor who left through an open gate", async () => {
   const page = await as("rita");
   const visit = await until("somebody is inside", async () => (await demo.api("/visits?state=inside")).data[0], 90_000);
   await page.open(`/visits/${visit.id}`);
-  await page.getByRole("button", { name: "Sign out" }).click();
+  await page.getByRole("button", { name: "Check out" }).click();
   await page.waitForURL(/done=visit-check-out/);
   assert.equal((await demo.api(`/visits/${visit.id}`)).data.state, "gone");
   await until("its flow has ended", async () => (await demo.api(`/instances/${visit.instance}`)).data.ended_at);

@@ -54,7 +54,7 @@ async function sign(name) {
   await tablet.press("Sign");
 }
 
-test("an invited guest checks in at the tablet, signs, is admitted from a phone, opens the room and signs out", async () => {
+test("an invited guest checks in at the tablet, signs, is admitted from a phone, opens the room and checks out", async () => {
   const guest = "zoe@client.example";
   await nina.open("/");
   await nina.follow("Invite a visitor");
@@ -105,9 +105,9 @@ test("an invited guest checks in at the tablet, signs, is admitted from a phone,
   await tablet.goBack();
   await tablet.locator("#code").waitFor();
   assert.equal(await tablet.locator(".pass").count(), 0, "Back does not show the pass to the next visitor");
-  await tablet.follow("Sign out");
+  await tablet.follow("Check out");
   await tablet.fill("#code", "zoe oneill");
-  await tablet.press("Sign out");
+  await tablet.press("Check out");
   await tablet.getByText("Goodbye").waitFor();
   assert.deepEqual(await rollCall(office.operator, "soho"), []);
   await office.staysClosed("soho/front", pass.qrCode, nina);

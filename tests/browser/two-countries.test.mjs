@@ -76,7 +76,7 @@ async function approve(host, name, comment = "") {
 test("a guest for three days, by car: barrier, entrance and room each open when the pass is shown, and lunch ends nothing", async () => {
   const name = "Ingrid Berg";
   const invitation = await invite(name, { from: inDays(1, "10:00"), until: inDays(3, "17:00"), room: "pune/banyan", plate: "MH 12 AB 3456" });
-  assert.match(invitation.text, /each day 10:00 – 17:00 \(Asia\/Kolkata\)/);
+  assert.match(invitation.text, /each day 10:00 am – 5:00 pm \(Asia\/Kolkata\)/);
   assert.ok(invitation.calendar.includes(`DTSTART:${inDays(1, "").replaceAll("-", "")}043000Z`), invitation.calendar);
   const { qrCode: pass, text } = await company.mailbox.read(addressOf(name), /pass for the car park/);
   assert.match(text, /P7/);
@@ -101,7 +101,6 @@ test("a guest for three days, by car: barrier, entrance and room each open when 
   assert.deepEqual(company.openings, { "pune/barrier": 1 }, "the approval opens nothing");
   await openVisit(priya, name);
   for (const fact of ["Please give her the Wi-Fi code", "Valid, checked by Priya Kulkarni"]) await priya.shows(fact);
-  await priya.more();
   await priya.follow("Show the pass");
   for (const fact of [name, "Helen Shaw", "each day", "12 Baner Road", "Banyan room", "P7"]) await priya.shows(fact);
   await priya.save("printed-pass");
@@ -118,7 +117,7 @@ test("a guest for three days, by car: barrier, entrance and room each open when 
   await company.opens("pune/lobby", pass);
   assert.deepEqual(await rollCall(sana, "pune"), [name]);
   await priya.reload();
-  await priya.press("Sign out");
+  await priya.press("Check out");
   await priya.shows("Checked out");
   assert.match(await priya.innerText("#visit-state"), /Away/, "two more days follow");
   await priya.save("visit");
@@ -128,8 +127,8 @@ test("a guest for three days, by car: barrier, entrance and room each open when 
 test("visits are moved, extended, cancelled and repeated, and each guest is informed", async () => {
   const uid = (message) => message.calendar.match(/UID:.*/)[0];
   for (const [name, change, expected] of [
-    ["Moe Ito", { from: inDays(5, "14:00") }, /14:00 – 15:00/],
-    ["Eve Tan", { until: inDays(4, "18:30") }, /10:00 – 18:30/],
+    ["Moe Ito", { from: inDays(5, "14:00") }, /2:00 pm – 3:00 pm/],
+    ["Eve Tan", { until: inDays(4, "18:30") }, /10:00 am – 6:30 pm/],
   ]) {
     const invitation = await invite(name, { from: inDays(4, "10:00"), until: inDays(4, "11:00") });
     await helen.follow("Move or extend");
@@ -201,7 +200,7 @@ test("a new entry of the watch list suspends the pass of a guest who is inside, 
   await sana.press("Approve");
   await phone.shows("Lena Roth, you are admitted");
   await priya.reload();
-  await priya.press("Sign out");
+  await priya.press("Check out");
 });
 
 test("Pune receives visitors while its link is down, and afterwards both buildings show the same visits and one trail", async () => {
@@ -224,7 +223,7 @@ test("Pune receives visitors while its link is down, and afterwards both buildin
   await company.opens("pune/lobby", (await company.mailbox.read(addressOf("Wanda"), /^Your pass/)).qrCode);
   assert.deepEqual(await rollCall(sana, "pune"), ["Ian Cole", "Wanda Joshi"]);
   await openVisit(priya, "Ian Cole");
-  await priya.press("Sign out");
+  await priya.press("Check out");
   await company.staysClosed("pune/lobby", invited, priya);
 
   await invite("Nora Diaz");

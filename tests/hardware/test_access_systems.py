@@ -175,7 +175,7 @@ class Systems(Case):
         picture = base64.b64encode(PICTURE)
         until(lambda: picture in HTTP.open(f"{gateway.url}/guest/{token}", timeout=30).read(), "the page has the code")
         page = HTTP.open(f"{gateway.url}/guest/{token}", timeout=30).read()
-        self.assertLess(page.index(picture), page.index(b"Code for signing out"))
+        self.assertLess(page.index(picture), page.index(b"Code for checking out"))
         self.assertEqual((server.codes, gateway.files_with(picture, PICTURE)), (1, []))
 
 

@@ -1,4 +1,4 @@
-//! Visitors who are invited together: one click checks in, admits or signs out all who are ticked. Each is still one call of the API, with
+//! Visitors who are invited together: one click checks in, admits or checks out all who are ticked. Each is still one call of the API, with
 //! its own checks and its own record.
 
 use crate::client::{Client, ROWS_PER_REQUEST};
