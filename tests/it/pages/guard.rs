@@ -41,9 +41,9 @@ async fn an_alarm_interrupts_until_a_guard_takes_it_and_ends_with_an_outcome() {
     until("the camera is read although no page is open", async || (pictures.load(Ordering::Relaxed) == 1).then_some(())).await;
     let shown = bar(&gus).await;
     assert!(["data-alarm", "Opened by force", "Yard gate", "I am on it"].iter().all(|text| shown.contains(text)), "{shown}");
-    for (person, is_told) in [("rita", true), ("aron", false), ("audrey", false)] {
+    for (person, sees_it) in [("rita", true), ("aron", false), ("audrey", false)] {
         let page = Browser::log_in(&node.api, person).await.page("/account").await;
-        assert_eq!(between(&page, "id=\"alarm-notice\"", "class=\"top-bar\"").contains("One alarm"), is_told, "{person}");
+        assert_eq!(between(&page, "id=\"alarm-notice\"", "class=\"top-bar\"").contains("One alarm"), sees_it, "{person}");
     }
     let id = gus.api.call(ListOpenAlarms { site: "hq".into(), query: OpenAlarmQuery::default() }).await.expect("a list").data.remove(0).id;
     assert_eq!(gus.page("/api/v1/devices/hq/camera/still").await, "picture 1");
