@@ -29,6 +29,7 @@ const DESKTOP = { width: 1200, height: 900 };
 const PHONE = { width: 390, height: 844 };
 const HEIGHT_DEFAULT = 640;
 const MARGIN = 12;
+const HISTORY_DAYS = 30;
 const STEP_TIME_MAX = 20_000;
 // emergency-screens.test.mjs and hospital-emergency.test.mjs take these.
 const OF_EMERGENCIES = ["fire-employee", "fire-guard", "fire-warden", "start-emergency", "emergency-plan"];
@@ -42,7 +43,7 @@ let demo;
 before(async () => {
   assert.deepEqual(wanted.filter((name) => !PICTURES[name]), [], "PICTURES has unknown names");
   mkdirSync(FOLDER, { recursive: true });
-  demo = await FurnishedDemo.start();
+  demo = await FurnishedDemo.start({}, "wan", HISTORY_DAYS);
   await demo.furnish();
 });
 after(() => demo?.stop());
@@ -97,7 +98,6 @@ test("the manual has these pictures and no others, and shows each", () => {
   const files = readdirSync(MANUAL, { recursive: true, encoding: "utf8" });
   const expected = [...Object.keys(staff), ...Object.keys(operators), ...OF_EMERGENCIES].map((name) => `images/${name}.png`);
   assert.deepEqual(files.filter((file) => file.endsWith(".png")).sort(), expected.sort());
-  const documents = [...files.filter((file) => file.endsWith(".md")), "../../README.md"];
-  const pages = documents.map((file) => readFileSync(new URL(file, MANUAL), "utf8"));
+  const pages = files.filter((file) => file.endsWith(".md")).map((file) => readFileSync(new URL(file, MANUAL), "utf8"));
   assert.deepEqual(expected.filter((picture) => !pages.some((text) => text.includes(picture))), []);
 });

@@ -97,6 +97,7 @@ async function showAlarm(page) {
   await page.click("h1");
 }
 
+/** @type {Record<string, import("../pictures.test.mjs").Picture>} */
 export default {
   messages: { as: "anna", at: "/account", of: "#messages" },
   request: { as: "anna", at: "/requests/new?flow=spalla%2Fmaterial-pass" },
