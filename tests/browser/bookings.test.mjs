@@ -65,6 +65,8 @@ test("the form of a pool sets its opening hours and the capacity of a unit", asy
   await demo.declare(`{ kind: schedule, name: goods-in, hours: [ { days: [ mon ], from: '06:00', until: '18:00' } ] }`);
   const page = await demo.as("olga");
   await page.open("/settings/parking/edit?name=ramps");
+  await page.locator("#facts").getByText("Yard").waitFor();
+  await page.click("#edit > summary");
   await page.selectOption("#schedule", "goods-in");
   await page.fill('[name="capacity.1"]', "3");
   await screenshot(page, "bookings-form");

@@ -313,6 +313,7 @@ test("a site engineer renames, tests, watches and adds devices", async () => {
   await page.getByRole("button", { name: "Test “" }).first().click();
   await page.locator("#tested .state").waitFor();
   await page.open("/devices/hq/temperature-1");
+  await page.click("#messages > summary");
   await page.locator("device-messages .message").first().waitFor();
   await page.open("/devices/new");
   await page.fill("#title", "Side+door");

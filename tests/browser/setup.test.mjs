@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
+import { edit } from "./edit.mjs";
 import { screenshot } from "./screenshot.mjs";
 import { Gateway, startMailServer } from "./single-gateway.mjs";
 
@@ -43,13 +44,14 @@ test("name and logo are shown before the login, and the logo runs no script", as
   await page.getByRole("button", { name: "Save" }).click();
   await page.waitForURL(/done=/);
   const upload = async (text) => {
-    await page.getByLabel("Picture").setInputFiles({ name: "logo.svg", mimeType: "image/svg+xml", buffer: Buffer.from(text) });
+    await edit(page);
+    await page.setInputFiles("#logo", { name: "logo.svg", mimeType: "image/svg+xml", buffer: Buffer.from(text) });
     await page.getByRole("button", { name: "Upload logo" }).click();
   };
   await upload("<html></html>");
   await page.getByRole("alert").getByText("not a picture").waitFor();
   await upload(LOGO);
-  await page.getByRole("img", { name: "Logo" }).waitFor();
+  await page.getByRole("img", { name: "Logo" }).first().waitFor();
   await screenshot(page, "setup-organisation");
 
   const visitor = await gateway.page();
@@ -66,6 +68,7 @@ test("a test message shows what the mail server has answered", async () => {
   await page.getByLabel("Encryption").selectOption("none");
   for (const [name, text] of Object.entries({ host: "127.0.0.1", port: `${mail.port}`, sender: "desk@example.com", user: "spalla" })) await page.fill(`#${name}`, text);
   for (const [password, answer] of [["mistyped", "5.7.8 wrong password"], [PASSWORD, "250 2.0.0 queued as 4F2A"]]) {
+    await edit(page);
     await page.fill("#password", password);
     await page.getByRole("button", { name: "Save" }).click();
     await page.waitForURL(/done=mail-saved/);
@@ -74,6 +77,7 @@ test("a test message shows what the mail server has answered", async () => {
   }
   await screenshot(page, "setup-mail");
   assert.ok(!(await page.content()).includes(PASSWORD) && (await page.inputValue("#password")) === "");
+  await edit(page);
   await page.fill("#host", "localhost");
   await page.getByRole("button", { name: "Save" }).click();
   await page.getByRole("alert").getByText("enter the password").waitFor();

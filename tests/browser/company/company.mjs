@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { BROWSER, confirmEffects, Demo, PROGRAM, until } from "../demo.mjs";
 import { freePorts } from "../ports.mjs";
+import { edit } from "../edit.mjs";
 import { postName } from "../posted-name.mjs";
 import { screenshot } from "../screenshot.mjs";
 import { Device } from "./devices.mjs";
@@ -202,6 +203,7 @@ export class Company {
   async #settings(link) {
     await menu.open(this.operator, "Settings");
     await this.operator.locator(`main a[href='${link}']`).first().click();
+    await edit(this.operator);
   }
 
   async #save(name = "Save") {

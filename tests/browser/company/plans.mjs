@@ -1,6 +1,7 @@
 // How an operator sets up fire inputs and emergency plans.
 
 import { until } from "../demo.mjs";
+import { edit } from "../edit.mjs";
 import { Device } from "./devices.mjs";
 import { enter, send } from "./processes.mjs";
 
@@ -44,6 +45,7 @@ export async function setUpFire(company, site, musterPoint) {
  */
 export async function enterPlan(page, values, name) {
   await page.open(name ? `/settings/emergency-plans/edit?name=${encodeURIComponent(name)}` : "/settings/emergency-plans/new");
+  await edit(page);
   for (const part of await page.locator("form.sections > details:not([open]) > summary").elementHandles()) await part.click();
   await enter(page, values);
 }

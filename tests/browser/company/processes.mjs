@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { until } from "../demo.mjs";
+import { edit } from "../edit.mjs";
 
 // Presses a button, and waits for the page that confirms it.
 export async function send(page, name) {
@@ -85,6 +86,7 @@ export async function setPhone(page, person, phone) {
 export async function setOwner(page, register, owner) {
   await page.open("/settings/registers");
   await page.follow(register);
+  await edit(page);
   await enter(page, { owner });
   await send(page, "Save");
 }

@@ -55,6 +55,7 @@ function restoreTyped() {
     if (["checkbox", "radio"].includes(field.type)) field.checked = checked;
     else if (field.value !== value) field.value = value;
     field.dispatchEvent(new Event("input", { bubbles: true }));
+    field.closest("#edit")?.setAttribute("open", "");
   }
 }
 restoreTyped();

@@ -21,6 +21,7 @@ nav-help = Hilfe
 skip-to-content = Zum Inhalt springen
 
 # Überall
+edit = Bearbeiten
 yes = Ja
 no = Nein
 optional = freiwillig

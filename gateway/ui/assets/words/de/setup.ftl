@@ -3,9 +3,6 @@ setup-title = Einrichtung
 setup-welcome = Willkommen bei Spalla
 setup-of = { $name } einrichten
 setup-complete = { $name } ist eingerichtet
-setup-help = Neun kurze Schritte führen zum ersten Besuch an Ihrer Tür. Sie können jeden überspringen und später nachholen.
-setup-usable-help = Sie können loslegen. Die offenen Schritte finden Sie weiterhin hier, unter Einstellungen.
-setup-complete-help = Alle Schritte sind erledigt. Öffnen Sie einen, um ihn zu ändern.
 setup-count = { $done } von { $all } erledigt
 setup-begin = Loslegen
 setup-resume = Weiter
@@ -141,7 +138,6 @@ building-joined = Das Gateway dieses Gebäudes ist beigetreten.
 
 # The door assistant
 door-new = Tür hinzufügen
-door-new-help = Wählen Sie, was an der Tür eingebaut ist. Die nächste Seite zeigt, was Sie in jedes Gerät eintragen.
 door-new-instead = Für eine Tür legt der Assistent Schloss und Leser zusammen an.
 door-new-title = Name der Tür
 door-new-title-hint = So, wie man sie nennt, zum Beispiel Haupteingang.

@@ -54,7 +54,6 @@ run-step-faulted = Fehlgeschlagen
 run-step-incident = Braucht eine Entscheidung
 
 # The page of a device
-device-edit = Bearbeiten
 device-edit-title = { $name } bearbeiten
 device-door-page = Seite der Tür
 device-zone-hint = Zum Beispiel eine Etage oder ein Raum.

@@ -21,6 +21,7 @@ nav-help = Help
 skip-to-content = Skip to the content
 
 # Everywhere
+edit = Edit
 yes = Yes
 no = No
 optional = optional

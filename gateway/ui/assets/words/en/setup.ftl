@@ -3,9 +3,6 @@ setup-title = Set-up
 setup-welcome = Welcome to Spalla
 setup-of = Set up { $name }
 setup-complete = { $name } is set up
-setup-help = Nine short steps lead to the first visitor at your door. You can skip any of them, and come back later.
-setup-usable-help = You can start working. The open steps remain here, under Settings.
-setup-complete-help = Every step is done. Open one to change it.
 setup-count = { $done } of { $all } done
 setup-begin = Start
 setup-resume = Continue
@@ -141,7 +138,6 @@ building-joined = The gateway of this building has joined.
 
 # The door assistant
 door-new = Add a door
-door-new-help = Choose what is installed at the door. The next page shows what to enter in each device.
 door-new-instead = For a door, the assistant adds lock and reader together.
 door-new-title = Name of the door
 door-new-title-hint = As people call it, for example Front door.

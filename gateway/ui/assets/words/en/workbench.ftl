@@ -54,7 +54,6 @@ run-step-faulted = Failed
 run-step-incident = Needs a decision
 
 # The page of a device
-device-edit = Edit
 device-edit-title = Edit { $name }
 device-door-page = Page of the door
 device-zone-hint = For example a floor or a room.
