@@ -7,6 +7,7 @@ import { Company } from "./company/company.mjs";
 import { Staff, WEEKDAYS } from "./company/staff.mjs";
 import { until } from "./demo.mjs";
 import * as menu from "./menu.mjs";
+import { postName } from "./posted-name.mjs";
 
 const [ICU, MATERNITY] = ["mercy/icu", "mercy/maternity"];
 const EVERYBODY = "Everybody who works here (not visitors)";
@@ -43,7 +44,7 @@ async function addZigbeeDoor(id, title) {
   const name = id.split("/")[1];
   await menu.open(page, "Devices");
   await page.follow("New device");
-  await page.fill("#name", name);
+  await postName(page, name);
   await page.fill("#title", title);
   await page.selectOption("#profile", "zigbee2mqtt-lock");
   await page.press("Add the device");

@@ -326,7 +326,7 @@ test("a site engineer renames, tests, watches and adds devices", async () => {
 test("a flow author sees mistakes and the picture while typing", async () => {
   const page = await as("ada");
   const write = (text) => page.locator(".source .CodeMirror").evaluate((editor, text) => editor.CodeMirror.setValue(text), text);
-  await page.locator("li", { hasText: "spalla/visitor:" }).getByRole("link", { name: "Last run" }).click();
+  await page.locator("li:has(a[href*='flow=spalla%2Fvisitor%3A'])").getByRole("link", { name: "Last run" }).click();
   await page.locator("#step-1 pre").first().waitFor();
   await page.open("/flows/edit");
   await page.click("[data-view=code]");
@@ -355,7 +355,7 @@ do:
   await page.click("[data-test=faults]");
   await page.locator(".results .good", { hasText: "every fault" }).waitFor();
   await pressWithoutLeader(page, "button[name=deploy]", "done=flow-deployed");
-  await page.locator("a.item", { hasText: "my-company/my-flow:1.0.0" }).waitFor();
+  await page.locator("a.item[href$='flow=my-company%2Fmy-flow%3A1.0.0']").waitFor();
   await page.open("/flows/edit?flow=my-company%2Fmy-flow%3A1.0.0");
   assert.equal(await page.inputValue("#text"), text, "with its comment");
   await write(text.replace("in order", "locked"));

@@ -54,8 +54,8 @@ export async function useFlow(page, flow, site, values) {
   await page.open("/flows/library");
   await page.locator(`a[href='/flows/settings/spalla/${flow}'], a[href^='/flows/settings/spalla/${flow}?']`).first().click();
   await page.waitForURL(/flows\/settings/);
-  // A company with one building has no tabs.
-  const tab = await page.locator(`.tabs a[href$='site=${site}']`).evaluateAll(([link]) => link?.href);
+  // A company with one building has no switch.
+  const tab = await page.locator(`#building-switch a[data-site='${site}']`).evaluateAll(([link]) => link?.href);
   if (tab) await page.goto(tab);
   for (const [name, value] of Object.entries(values)) {
     await openSetting(page, name);
