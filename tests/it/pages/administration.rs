@@ -183,6 +183,9 @@ async fn a_device_and_a_connection_are_added(olga: &Browser) {
         let titled = olga.submit("/devices/new", "/devices/new", &[("site", "hq"), ("profile", "room-lock"), ("title", title)]).await;
         assert!(titled.location.starts_with(&format!("/devices/hq/{name}?shown=")), "{titled:?}");
     }
+    // The door with this title has another name than the one that the title leads to.
+    let namesake = [("site", "hq"), ("title", "SIDE DOOR"), ("profile", "room-lock")];
+    assert!(olga.submit("/doors/new", "/doors/new", &namesake).await.text.contains("A door in this building has this name."));
     let rotated = olga.submit("/devices/hq/door", "/devices/hq/door/rotate", &[]).await;
     assert_ne!(between(&added.text, "<dl class=\"facts\">", "</dl>"), between(&rotated.text, "<dl class=\"facts\">", "</dl>"));
 

@@ -66,6 +66,8 @@ async fn a_room_gets_its_name_from_its_title(olga: &Browser) {
     assert_eq!(declared(olga, "area", "room/blue-room").await, expected);
     assert!(save(olga, "/settings/rooms/new", &fields).await.text.contains("This name is taken."));
     assert!(save(olga, "/settings/roles/new", &[("title", "Guard")]).await.text.contains("This name is taken."));
+    let saved = olga.page("/settings/rooms/edit?name=room%2Fblue-room").await;
+    assert!(between(&saved, "id=\"facts\"", "<details id=\"edit\">").contains(">Gate<"), "it is read first: {saved}");
     assert!(olga.page("/settings/rooms/export").await.contains("title: Blue room"));
 }
 
@@ -76,6 +78,7 @@ async fn a_form_keeps_other_keys_and_other_changes(olga: &Browser) {
     save(olga, address, &fields("2")).await;
     let late = olga.submit(address, address, &[&fields("3")[..], &[("version", &opened)]].concat()).await;
     assert!(late.text.contains("somebody else has changed this"), "{late:?}");
+    assert!(!late.text.contains("id=\"edit\"") && !late.text.contains("id=\"facts\""), "what was typed is open, and no fact");
     assert_eq!(declared(olga, "policy", "careful").await["require"], json!({ "approval": { "people": 2, "choices": ["fine"] } }));
 }
 
