@@ -41,7 +41,7 @@ pub async fn record(client: &Client, RecordArgs { source, file, seconds }: Recor
     eprintln!("recording for {seconds} s; use the device now");
     let request = MakeRecording { body: RecordingOrder { source, seconds } };
     let recording =
-        client.call_within(Some(Duration::from_secs(seconds) + RESPONSE_WAIT), request).await.map_err(super::client::refusal)?.data;
+        client.call_within(Some(Duration::from_secs(seconds) + RESPONSE_WAIT), request).await.map_err(crate::cli::client::refusal)?.data;
     std::fs::write(&file, serde_json::to_string_pretty(&recording)? + "\n").with_context(|| file.display().to_string())?;
     if json {
         output::json(&json!({ "file": file, "samples": recording.samples.len() }));

@@ -143,7 +143,7 @@ pub async fn run(client: &Client, mut command: PersonCommand, json: bool) -> Res
         }
         PersonCommand::LoginMail { person, language } => {
             let body = client.call(SendLoginMail { person: person.clone(), body: LoginMail { language: Some(language.clone()) } }).await?;
-            return Ok(super::mail::report_delivery(&body, json));
+            return Ok(crate::cli::systems::mail::report_delivery(&body, json));
         }
         PersonCommand::Show { person } => return person_changes::show(client, person, json).await,
         PersonCommand::Change(args) => return person_changes::change(client, args, json).await,
