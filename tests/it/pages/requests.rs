@@ -54,7 +54,7 @@ async fn set(api: &Api, flow: &str, change: serde_json::Value) {
 
 async fn a_rejected_request_is_not_shown_as_done(anna: &Browser, max: &Browser, mail: &SmtpServer) {
     let form = "/requests/new?flow=spalla%2Fmaterial-pass";
-    assert!(anna.page("/requests").await.contains(form));
+    assert!(anna.page("/requests").await.contains(form) && anna.page("/my-work").await.contains(form));
     assert!(anna.submit(form, form, &[("field.site", "hq")]).await.text.contains("Please fill this in."));
     let sent = anna.submit(form, form, &[("field.site", "hq"), ("field.material", "Two drills")]).await;
     let request = sent.location.split('?').next().expect("an address").to_owned();
