@@ -48,6 +48,7 @@ function restoreTyped() {
   const hasReturned = parameters.has("shown") || performance.getEntriesByType("navigation")[0]?.type === "back_forward";
   if (!typed || !hasReturned || typed.page !== location.pathname) return;
   const form = [...document.querySelectorAll("live-page form")].find((form) => form.getAttribute("action") === typed.action);
+  form?.closest("details")?.setAttribute("open", "");
   for (const [name, value, checked] of typed.fields) {
     const field = [...(form?.elements ?? [])].find((field) => field.name === name && isTyped(field) && (!["checkbox", "radio"].includes(field.type) || field.value === value));
     // `data-answered`: the answer has another text than what was typed. On a form, it holds for all fields.
@@ -55,7 +56,6 @@ function restoreTyped() {
     if (["checkbox", "radio"].includes(field.type)) field.checked = checked;
     else if (field.value !== value) field.value = value;
     field.dispatchEvent(new Event("input", { bubbles: true }));
-    field.closest("#edit")?.setAttribute("open", "");
   }
 }
 restoreTyped();

@@ -68,7 +68,7 @@ resources-everywhere = Alle Gebäude
 ## All forms
 
 form-views = Ansichten
-form-tab-form = Formular
+form-tab-form = Angaben
 form-tab-text = Als Text
 form-text = Deklaration in YAML
 form-text-help = Alles, was gespeichert ist, auch was das Formular nicht zeigt. Geheimnisse sind nicht enthalten.

@@ -68,7 +68,7 @@ resources-everywhere = All buildings
 ## All forms
 
 form-views = Views
-form-tab-form = Form
+form-tab-form = Details
 form-tab-text = As text
 form-text = Declaration in YAML
 form-text-help = Everything that is saved, also what the form does not show. It contains no secret.
