@@ -212,7 +212,7 @@ impl Building {
             if pass.is_some() {
                 let checked = self.rita.api.post("/credentials/check", &json!({ "token": code })).await;
                 assert_eq!(checked.data()["state"], "blocked", "{name}");
-                assert!(!self.rita.page(&format!("{address}/pass")).await.contains("class=\"badge\""), "{name}");
+                assert!(!self.rita.page(&format!("{address}/pass")).await.contains("<article"), "{name}");
                 let guest = self.rita.api.post(&format!("{address}/pass"), &json!({})).await;
                 assert_eq!(guest.data()["needs_reception"], true, "{name}: {}", guest.text);
             }
