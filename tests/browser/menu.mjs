@@ -17,6 +17,8 @@ const SECTIONS = {
 export async function open(page, name) {
   const entry = page.locator(".side nav a", { hasText: SECTIONS[name] ?? name });
   await entry.waitFor({ state: "attached" });
+  // Else the event of the page that is still loading would be taken for that of the next one.
+  await page.waitForLoadState();
   if (!(await entry.isVisible())) await page.click(".more-entries");
   await Promise.all([page.waitForEvent("domcontentloaded"), entry.click()]);
   // Somebody with one page in a section has no tabs.
