@@ -54,7 +54,7 @@ title: Repairs
 owner: workshop
 key: serial
 form: [ serial, instrument, customer ]
-target: { within: P3D }
+target: { within: P7D }
 fields:
   - { name: serial, title: Serial number, required: true }
   - { name: instrument, title: Instrument, type: choice, choices: [ Microscope, Binoculars, Camera lens ] }
@@ -71,12 +71,12 @@ do:
   - inspect:
       call: human.task
       with: { to: 'role:workshop', title: Inspect the instrument, show: [ serial, instrument ] }
-      metadata: { spalla/milestone: { title: Inspection, target: P1D } }
+      metadata: { spalla/milestone: { title: Inspection, target: P4D } }
   - repair:
       call: human.task
       with: { to: 'role:workshop', title: Repair and clean it, show: [ serial, instrument ] }
-      metadata: { spalla/milestone: { title: In the workshop, target: P2D } }
+      metadata: { spalla/milestone: { title: In the workshop, target: P5D } }
   - ship:
       call: human.task
       with: { to: 'role:workshop', title: Send it back, show: [ serial, customer ] }
-      metadata: { spalla/milestone: { title: Dispatch, target: P1D } }
+      metadata: { spalla/milestone: { title: Dispatch, target: P4D } }

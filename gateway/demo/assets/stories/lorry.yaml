@@ -10,7 +10,14 @@ steps:
           people: [ sam ]
           sent: []
           began: ${ $now }
-          lorry: { plate: HVL-G 305, driver: Dora Lang, phone: '${ "+49155\($now % 100000000)" }', order: '${ "PO-\($now % 100000)" }', supplier: Jena Glass, kg: 23280 }
+          slot: ${ $now }
+          lorry:
+            plate: HVL-G 305
+            driver: Dora Lang
+            phone: ${ "+49155\($now % 100000000)" }
+            order: ${ "PO-\($now % 100000)" }
+            supplier: Jena Glass
+            kg: 23280
       - play: lorry-book
   - name: cut
     title: Cut the network
@@ -41,7 +48,7 @@ steps:
   - name: proof
     title: Prove it
     text: The lorry has left. Bring the network back, and check the records.
-    do: [ play: proof ]
+    do: [ play: reconnect, play: lorry-records, play: proof ]
 
 watch:
   - if: ${ .case }
@@ -49,7 +56,7 @@ watch:
       - { request: { at: plant, path: '${ "/entries/" + .case }' }, save: entry }
       - { request: { at: plant, path: '${ "/work-items?instance=" + .case }' }, save: work }
       - { if: '${ .work.data[0].to // "" | startswith("link:") }', play: driver-phone }
-      - play: strip
+      - play: lorry-records
 
 view:
   screens:

@@ -19,9 +19,9 @@ steps:
             from: ${ $now - 300 | todate }
             until: ${ $now + 7200 | todate }
         save: invited
-      - set: { id: '${ .invited.data.id }' }
-      - keep: ${ "/visits/" + .id }
-      - { request: { at: hq, path: '${ "/visits/" + .id }' }, save: visit, until: '${ .visit.data.instance != .id }' }
+      - set: { case: '${ .invited.data.id }' }
+      - keep: ${ "/visits/" + .case }
+      - { request: { at: hq, path: '${ "/visits/" + .case }' }, save: visit, until: '${ .visit.data.instance != .case }' }
   - name: cut
     title: Cut the network
     text: Ida has her invitation, and is on her way. Now the headquarters lose the other buildings and the cloud.
@@ -30,14 +30,14 @@ steps:
     title: Scan the ID
     text: The building is on its own. Ida puts her passport on the scanner.
     do:
-      - event: { device: hq/id-scanner, name: document-read, data: { visitId: '${ .id }', document: P740074, valid: true } }
-      - { request: { at: hq, path: '${ "/visits/" + .id }' }, save: visit, until: '${ .visit.questions[0] }' }
+      - event: { device: hq/id-scanner, name: document-read, data: { visitId: '${ .case }', document: P740074, valid: true } }
+      - { request: { at: hq, path: '${ "/visits/" + .case }' }, save: visit, until: '${ .visit.questions[0] }' }
   - name: answer
     title: Anna answers
     text: Anna is asked. Answer on her phone.
     done_if: ${ .pass }
     do:
-      - { request: { at: hq, as: anna@example.com, path: '${ "/visits/" + .id }' }, save: asked }
+      - { request: { at: hq, as: anna@example.com, path: '${ "/visits/" + .case }' }, save: asked }
       - each: '${ [ .asked.questions[] | select(.is_mine) | { question: .id } ] }'
         request: { at: hq, as: anna@example.com, path: '${ "/work-items/\(.question)/complete" }', body: { choice: approve } }
       - { play: visitor-phone, until: '${ .pass }' }
@@ -54,6 +54,7 @@ steps:
     text: The stairs have an access control system of another maker, and the pass opens them too. Then the meeting room.
     do:
       - { stairs: '${ .pass }', save: has_opened, until: '${ .has_opened }' }
+      - { request: { at: hq, path: '${ "/visits/" + .case }' }, save: visit, until: '${ any(.visit.steps[]; .by == "Stairs") }' }
       - set: { reader: hq/qr-orion, place: room }
       - play: pass
   - name: leave
@@ -62,36 +63,36 @@ steps:
     do:
       - if: ${ .visit.data.state == "inside" }
         event: { device: hq/qr-turnstile-2, name: presented, data: { time: '${ $now | todate }', token: '${ .pass }' } }
-      - { request: { at: hq, path: '${ "/visits/" + .id }' }, save: visit, until: '${ .visit.data.state != "inside" }' }
+      - { request: { at: hq, path: '${ "/visits/" + .case }' }, save: visit, until: '${ .visit.data.state != "inside" }' }
       - if: ${ .visit.data.state == "away" }
-        request: { at: hq, as: rita@example.com, path: '${ "/visits/\(.id)/check-out" }', body: { returns: false } }
-      - { request: { at: hq, path: '${ "/visits/" + .id }' }, save: visit, until: '${ .visit.data.state == "gone" and .visit.is_pass_revoked }' }
+        request: { at: hq, as: rita@example.com, path: '${ "/visits/\(.case)/check-out" }', body: { returns: false } }
+      - request: { at: hq, path: '${ "/visits/" + .case }' }
+        save: visit
+        until: ${ .visit | .data.state == "gone" and .instance_status == "completed" and all(.systems[]; .state == "removed") }
   - name: proof
     title: Prove it
     text: Her pass has ended. Bring the network back, and check the records.
-    do: [ play: proof ]
+    do: [ play: reconnect, play: visitor-records, play: proof ]
 
 watch:
-  - if: ${ .id }
+  - if: ${ .case }
     do:
-      - keep: ${ "/visits/" + .id }
+      - keep: ${ "/visits/" + .case }
       - play: visitor-phone
-      - { request: { at: hq, path: '${ "/visits/" + .id }' }, save: visit }
-      - set: { case: '${ .visit.data.instance }' }
-      - play: strip
+      - play: visitor-records
 
 view:
   screens:
-    - { seat: rita, kind: desk, caption: Rita at the front desk, path: '${ if .id then "/visits/" + .id else "/visits" end }' }
-    - { seat: anna, kind: phone, caption: Anna’s phone, path: '${ if .id then "/visits/" + .id else null end }' }
+    - { seat: rita, kind: desk, caption: Rita at the front desk, path: '${ if .case then "/visits/" + .case else "/visits" end }' }
+    - { seat: anna, kind: phone, caption: Anna’s phone, path: '${ if .case then "/visits/" + .case else null end }' }
     # A visitor looks at the phone again when something has happened.
     - { seat: visitor, kind: phone, caption: Ida’s phone, path: '${ if .page then "\(.page)?step=\(.visit.steps | length)" else null end }' }
   strip: ${ .strip }
   proof: ${ .proof }
   visit: >-
-    ${ { id, page, state: .visit.data.state, has_id: (.visit.data.journey.id_check != null), has_pass: (.pass != null) } }
+    ${ { id: .case, page, state: .visit.data.state, has_id: (.visit.data.journey.id_check != null), has_pass: (.pass != null) } }
 
 abandon:
   - fault: restore
-  - { request: { at: hq, as: rita@example.com, path: '${ "/visits/\(.id)/check-out" }', body: { returns: false } }, may_fail: true }
-  - { request: { at: hq, as: rita@example.com, path: '${ "/visits/\(.id)/cancel" }', body: {} }, may_fail: true }
+  - { request: { at: hq, as: rita@example.com, path: '${ "/visits/\(.case)/check-out" }', body: { returns: false } }, may_fail: true }
+  - { request: { at: hq, as: rita@example.com, path: '${ "/visits/\(.case)/cancel" }', body: {} }, may_fail: true }

@@ -4,5 +4,12 @@ do:
   - { file: company/rules.yaml, save: text }
   - request: { at: hq, path: /apply, body: '${ .text }' }
   - each: >-
-      ${ ($now / 86400 | floor) as $first | [ range(1; .days) | { number: ., midnight: (($first + .) * 86400) } | select((.midnight / 86400 + 3) % 7 < 5) ] }
+      ${ ($now / 86400 | floor) as $first
+         | [ range(1; .days) | { number: ., midnight: (($first + .) * 86400) } | select((.midnight / 86400 + 3) % 7 < 5) ] }
     play: working-day
+  - { set: { time: '${ $now + .days * 86400 }' }, do: [ play: jump ] }
+  - each:
+      - { hours: 3, lorry: { plate: J-GL 712, driver: Emil Roth, phone: '+491550000201', order: PO-2001, supplier: Jena Glass } }
+      - { hours: 5, lorry: { plate: P-TR 48, driver: Bea Kranz, phone: '+491550000202', order: PO-2002, supplier: Baltic Freight } }
+    set: { slot: '${ ($now / 3600 | floor) * 3600 + .hours * 3600 }' }
+    do: [ play: lorry-book ]

@@ -1,4 +1,4 @@
-# Purchasing orders 24 tonnes, and the stores book the lorry. Needs `lorry`: {plate, driver, phone, order, supplier, kg}.
+# Purchasing orders 24 tonnes, and the stores book the lorry. Needs `slot`, and `lorry`: {plate, driver, phone, order, supplier}.
 do:
   - system: { path: /erp/orders, body: '${ { reference: .lorry.order, supplierName: .lorry.supplier, openKg: 24000 } }' }
   - request:
@@ -8,7 +8,7 @@ do:
       body:
         site: plant
         key: ${ .lorry.order }
-        values: '${ (.lorry | { plate, driver, phone, order }) + { slot: { from: ($now | todate), until: ($now + 3600 | todate) } } }'
+        values: '${ (.lorry | { plate, driver, phone, order }) + { slot: { from: (.slot | todate), until: (.slot + 3600 | todate) } } }'
     save: booked
     until: true
   - set: { case: '${ .booked.data.id }' }

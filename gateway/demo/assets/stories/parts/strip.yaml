@@ -1,15 +1,33 @@
-# Reads the audit records of the story: those of its `case`, or else all of its building since it began. The strip has each command that
-# a device has confirmed, and each answer of another system.
+# Adds the records that name an event of the story, or its `case`, to the story's `records`. The strip has each door that has moved, and
+# each other system that has reported or answered.
 do:
-  - set: { filter: '${ if .case then "case=" + .case else "from=" + (.began | todate) end }' }
-  - { request: { at: '${ .site }', path: '${ "/audit?group=site:\(.site)&names=true&limit=300&\(.filter)" }' }, save: records }
+  - set: { terms: '${ [ .sent + [ .case // .run ] ] | tojson | @uri }' }
+  - request: { at: '${ .site }', path: '${ "/audit?group=site:\(.site)&names=true&limit=300&from=\(.began | todate)&terms=\(.terms)" }' }
+    save: named
+  - set:
+      records: ${ .records.data + .named.data | unique_by(.seq) }
+      named: null
   - set:
       strip: >-
-        ${ { open: "opened", release: "released", resume: "locked again", recallToGround: "sent to the ground floor" } as $commands
-           | { "erp.readOrder": { who: "ERP system", what: "has the order" }, "erp.postReceipt": { who: "ERP system", what: "booked the goods" },
-               "tickets.create": { who: "Service desk", what: "opened a ticket" } } as $calls
-           | [ .records.data[] | (.names[.subject] // .subject) as $name
-               | if .action == "effect.done" and .data.command then { who: $name, what: ($commands[.data.command] // .data.command) }
-                 elif .action == "effect.done" then $calls[.subject] // empty
-                 elif .action == "access.granted" or .action == "access.admitted" then { who: $name, what: "opened" }
-                 else empty end ] }
+        ${ { open: "opened", release: "released", resume: "locked again" } as $commands
+           | { "spalla.device.plate-seen": [ "Camera", "read the plate" ],
+               "spalla.device.document-read": [ "ID scanner", "read the passport" ],
+               "spalla.device.weight-stable": [ "Weighbridge", "weighed the lorry" ],
+               "spalla.device.fire-confirmed": [ "Fire alarm panel", "confirmed a fire" ] } as $events
+           | { "erp.readOrder": [ "ERP system", "has the order" ],
+               "erp.postReceipt": [ "ERP system", "booked the goods" ],
+               "tickets.create": [ "Service desk", "opened a ticket" ],
+               "visitor-register": [ "Excel", "has a new row" ] } as $calls
+           | [ .records[] | (.names[.subject] // .subject) as $name
+               | if .action == "event.received" then $events[.data.type] // empty
+                 elif .action == "access.granted" then [ $name, "opened", "Doors" ]
+                 elif .action == "access.admitted" then [ $name + " (Hikvision)", "opened", "Hikvision" ]
+                 elif .action == "access-system.withdrawn" then [ "Hikvision", "deleted the pass" ]
+                 elif .action == "visit.message-sent" then [ "Message", "sent the \(.data.about | split(" ")[0])" ]
+                 elif .action == "muster.message-sent" then [ "Message", "sent to \(.data.reached) people" ]
+                 elif .action != "effect.done" then empty
+                 elif .data.command == "recallToGround" then [ $name, "sent to the ground floor" ]
+                 elif .data.command then [ $name, ($commands[.data.command] // .data.command), "Doors" ]
+                 elif .subject | startswith("+") then [ "Message", "sent to the driver" ]
+                 else $calls[.subject] // empty end
+               | { who: .[0], what: .[1], system: (.[2] // .[0]) } ] }

@@ -1,8 +1,8 @@
-# What the phone of the visitor of the visit `id` has received: the address of her page, and her pass.
+# What the phone of the visitor of the visit `case` has received: the address of her page, and her pass.
 do:
   - { system: { path: /messages }, save: messages }
   - set:
-      messages: ${ .id as $id | [ .messages[].data | select(.visit == $id and (.link // "" | contains("/guest/"))) ] }
+      messages: ${ .case as $id | [ .messages[].data | select(.visit == $id and (.link // "" | contains("/guest/"))) ] }
   - set:
       page: ${ first(.messages[].link | "/guest/" + split("/guest/")[1]) // .page }
       pass: ${ first(.messages[].qr // empty) // .pass }

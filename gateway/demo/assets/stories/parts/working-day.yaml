@@ -3,7 +3,6 @@ do:
   - set:
       text: null
       wait: ${ .number * 7 % 11 }
-      serial: ${ "HO-\(4100 + .number * 13)" }
       lorry:
         plate: ${ "\([ "HVL-G", "J-GL", "P-TR" ][.number % 3]) \(100 + .number * 17)" }
         driver: ${ [ "Emil Roth", "Uwe Neumann", "Bea Kranz", "Rolf Rau" ][.number % 4] }
@@ -11,8 +10,7 @@ do:
         order: ${ "PO-\(1000 + .number)" }
         supplier: ${ [ "Jena Glass", "Nordic Coatings", "Baltic Freight" ][.number % 3] }
         kg: ${ 24000 - .number * 37 % 13 * 45 }
-  - clock: ${ .midnight + 7 * 3600 + .wait * 600 }
-  - { play: staff-passages, each: [ direction: in ] }
+  - { set: { time: '${ .midnight + 9 * 3600 + .wait * 1500 }' }, do: [ play: jump ] }
   - state: { device: plant/temperature-2, property: temperature, value: '${ 19.5 + .wait / 10 }' }
   - request:
       at: hq
@@ -20,7 +18,7 @@ do:
       path: /visits
       body:
         site: hq
-        key: ${ .serial }
+        key: ${ "day-\(.number)" }
         visitor:
           name: ${ [ "Maren Ott", "Piotr Zielinski", "Aiko Sato", "Luis Prieto", "Grace Mbeki", "Anton Weiss" ][.number % 6] }
           company: ${ .lorry.supplier }
@@ -30,35 +28,41 @@ do:
         id_checked: true
     save: invited
     until: true
-  - request:
+  - set: { slot: '${ $now }' }
+  - play: lorry-book
+  - play: lorry-arrive
+  - play: lorry-sign
+  - play: lorry-weigh
+  # Ravi admits the visitor, and Paula does one step of each repair.
+  - { request: { at: hq, path: '/work-items?site=hq' }, save: open, until: '${ any(.open.data[]; .to == "user:ravi@example.com") }' }
+  - each: >-
+      ${ [ .open.data[] | if .to == "role:workshop" then { item: .id, person: "paula", answer: {} }
+           elif .to == "user:ravi@example.com" then { item: .id, person: "ravi", answer: { choice: "approve" } } else empty end ] }
+    at_once: true
+    request:
+      at: hq
+      as: ${ .person + "@example.com" }
+      path: ${ "/work-items/\(.item)/complete" }
+      body: '${ .answer + { key: .item } }'
+    until: true
+  # The last days bring more repairs, which are still on the board.
+  - each: '${ .number as $number | [ range(if .days - $number > 5 then 1 else 2 + $number % 2 end) | { repair: ($number * 4 + .) } ] }'
+    request:
       at: hq
       as: paula@example.com
       path: /registers/repair/entries
       body:
         site: hq
-        key: ${ .serial }
+        key: ${ "repair-\(.repair)" }
         values:
-          serial: ${ .serial }
-          instrument: ${ [ "Microscope", "Binoculars", "Camera lens" ][.number % 3] }
-          customer: ${ [ "City Clinic", "Harbour Pilots", "Studio Nord", "Forest School" ][.number % 4] }
+          serial: ${ "HO-\(4100 + .repair * 13)" }
+          instrument: ${ [ "Microscope", "Binoculars", "Camera lens" ][.repair % 3] }
+          customer: ${ [ "City Clinic", "Harbour Pilots", "Studio Nord", "Forest School", "Bird Watch" ][.repair % 5] }
     until: true
-  - play: lorry-book
-  - play: lorry-arrive
-  - clock: ${ $now + 120 + .wait * 30 }
-  - play: lorry-sign
-  - play: lorry-weigh
-  # Ravi admits the visitor, and Paula does one step of each repair that was there before.
-  - { request: { at: hq, path: '/work-items?site=hq' }, save: open }
-  - each: >-
-      ${ .serial as $new | [ .open.data[] | select(.to == "user:ravi@example.com" or (.to == "role:workshop" and (.title | contains($new) | not)))
-         | { item: .id, person: (if .to == "role:workshop" then "paula" else "ravi" end), answer: (if .kind == "approval" then { choice: "approve" } else {} end) } ] }
-    at_once: true
-    request: { at: hq, as: '${ .person + "@example.com" }', path: '${ "/work-items/\(.item)/complete" }', body: '${ .answer }' }
-    until: true
-  - clock: ${ $now + 900 + .wait * 150 }
+  - { set: { time: '${ $now + 1200 + .wait * 120 }' }, do: [ play: jump ] }
+  - state: { device: plant/temperature-2, property: temperature, value: '${ 21 + .wait / 5 }' }
   - play: lorry-unload
   - play: lorry-leave
   - request: { at: hq, as: rita@example.com, path: '${ "/visits/\(.invited.data.id)/check-out" }', body: { returns: false } }
-  - clock: ${ .midnight + 15 * 3600 + .wait * 300 }
-  - state: { device: plant/temperature-2, property: temperature, value: '${ 22 + .wait / 5 }' }
-  - { play: staff-passages, each: [ direction: out ] }
+    until: true
+  - play: staff-passages

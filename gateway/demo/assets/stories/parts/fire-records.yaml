@@ -1,0 +1,12 @@
+# A plan is no flow, so its records have no case. They are those of the emergency, of its roll call, and the commands that no flow has given.
+do:
+  - request: { at: plant, path: '${ "/audit?group=site:plant&names=true&limit=1000&from=\(.began | todate)" }' }
+    save: records
+  - set:
+      records:
+        data: >-
+          ${ .all_clear as $question
+             | [ .records.data[] | select((.action | test("^(emergency|muster)\\.")) or (.data.command? and .data.instance == null)
+                                          or (.action == "work-item.voted" and .subject == $question)) ] }
+  - set: { steps: '${ .records.data | length }' }
+  - play: strip
