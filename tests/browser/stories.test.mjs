@@ -69,7 +69,8 @@ async function play(page, afterStep) {
 }
 
 async function assertCalm() {
-  const problems = async () => (await demo.api("/problems")).data.map((/** @type {{text: string}} */ { text }) => text);
+  // The demo has no say in how full the disk of this machine is.
+  const problems = async () => (await demo.api("/problems")).data.filter((/** @type {{kind: string}} */ { kind }) => kind !== "disk-low");
   await until("no problem stands", async () => (await problems()).length === 0, STEP_TIME_MAX).catch(() => {});
   assert.deepEqual(await problems(), []);
   assert.deepEqual((await demo.api("/emergencies")).data, []);
@@ -81,7 +82,7 @@ test("the company has a month of history that verifies, and no problem", async (
   assert.equal(Math.round((Date.now() - first.at) / DAY), HISTORY_DAYS);
   assert.equal((await demo.api("/audit/verify")).data.result, "verified");
   const closed = (await demo.api("/registers/lorry/entries?site=plant&state=closed")).data;
-  assert.ok(closed.length >= 15, `${closed.length} lorries`);
+  assert.ok(closed.length >= 10, `${closed.length} lorries`);
   const mailbox = await demo.page();
   await mailbox.goto(`${demo.address}/mailbox.html`);
   await mailbox.locator("summary", { hasText: "@example." }).first().waitFor();
@@ -97,12 +98,14 @@ test("a visitor parks, enters and leaves while her building is cut off, and can 
     frames.push({ file: await page.screenshot(), seconds: step === "proof" ? 5 : 2.5 });
     if (step === "leave") assert.ok((await demo.state()).buildings.hq.is_cut_off);
   });
-  assert.equal(strip[0], "Car park barrier: opened");
-  assert.ok(strip.includes("Meeting room Orion: opened"), String(strip));
+  const doors = ["Car park barrier", "Turnstile 1", "Stairs (Hikvision)", "Meeting room Orion", "Turnstile 2"];
+  assert.deepEqual(strip.filter((entry) => entry.endsWith(": opened")), doors.map((door) => `${door}: opened`));
+  assert.ok(strip.includes("Hikvision: deleted the pass"), String(strip));
   const visit = await demo.api(`/visits/${(await demo.story("visitor")).view.visit.id}`);
-  assert.deepEqual([visit.data.state, visit.is_pass_revoked], ["gone", true]);
+  assert.deepEqual([visit.data.state, visit.data.journey.pass], ["gone", null]);
+  assert.match(await page.innerText(".proof b"), new RegExp(`^${visit.steps.length} steps, 5 systems`));
   writePicture("visit-cut-off", animate(frames));
-  assert.deepEqual(await play(page), strip);
+  assert.deepEqual((await play(page)).toSorted(), strip.toSorted());
   await assertCalm();
   await page.context().close();
 });

@@ -1,5 +1,5 @@
 # What the demo adds to `config/` when a person tries it.
-{ kind: organisation, title: Halden Optics }
+{ kind: organisation, title: Halden Optics, colour: '#0f766e' }
 ---
 # Releases the doors of a building also while it is cut off from the others.
 { kind: settings, flow: spalla/fire-release, values: { fire_chiefs: fire-chief } }
@@ -33,7 +33,8 @@ floors:
         <path class="yard" d="M740 20h240v480H740z"/>
         <path class="room" d="M20 20h720v480H20zM300 20v480M20 200h280M560 20v480"/>
         <path class="gap" d="M130 200h60M130 500h60M300 270v60M560 220v80M740 130v80M740 330v80"/>
-        <path class="thing" d="M60 90h90v40H60zM180 90h90v40h-90zM20 380h110M190 380h110M590 90h24v150h-24zM686 90h24v30h-24zM590 330h24v140h-24z"/>
+        <path class="thing" d="M60 90h90v40H60zM180 90h90v40h-90zM20 380h110M190 380h110"/>
+        <path class="thing" d="M590 90h24v150h-24zM686 90h24v30h-24zM590 330h24v140h-24z"/>
         <path class="thing" d="M350 100h60v90h-60zM450 100h60v90h-60zM350 240h60v90h-60zM450 240h60v90h-60zM350 390h160v60H350z"/>
         <text x="160" y="58">Office</text><text x="160" y="470">Entrance</text><text x="430" y="58">Lens production</text>
         <text x="650" y="58">Stores</text><text x="860" y="58">Goods yard</text>
@@ -82,9 +83,19 @@ capabilities:
 ---
 { kind: device, id: hq/card-reader, profile: card-controller, title: Card reader for staff, zone: hq-lobby, opens: hq/turnstile-1 }
 ---
-{ kind: device, id: plant/card-reader, profile: card-controller, title: Card reader for staff, zone: plant-entrance, opens: plant/turnstile-1 }
+kind: device
+id: plant/card-reader
+profile: card-controller
+title: Card reader for staff
+zone: plant-entrance
+opens: plant/turnstile-1
 ---
-{ kind: device, id: depot/card-reader, profile: card-controller, title: Card reader for staff, zone: depot-entrance, opens: depot/turnstile-1 }
+kind: device
+id: depot/card-reader
+profile: card-controller
+title: Card reader for staff
+zone: depot-entrance
+opens: depot/turnstile-1
 ---
 kind: settings
 flow: spalla/material-pass

@@ -10,7 +10,14 @@ access:
   ids: { from: 90000000, to: 90999999 }
   levels: { hq/stairs: '1' }
 ---
-{ kind: device, id: hq/stairs, title: Stairs, profile: hikvision-door, connection: stairs, parameters: { door: '1' }, inner: true, egress: mechanical }
+kind: device
+id: hq/stairs
+title: Stairs
+profile: hikvision-door
+connection: stairs
+parameters: { door: '1' }
+inner: true
+egress: mechanical
 ---
 { kind: access-rule, name: stairs, title: Staff on the stairs, everybody: true, doors: [ hq/stairs ] }
 ---

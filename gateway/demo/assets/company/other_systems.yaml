@@ -9,7 +9,11 @@ check: { path: /status }
 operations:
   create:
     title: Creates a ticket
-    with: { type: object, required: [ title ], additionalProperties: false, properties: { title: { type: string }, text: { type: string } } }
+    with:
+      type: object
+      required: [ title ]
+      additionalProperties: false
+      properties: { title: { type: string }, text: { type: string } }
     request: { method: POST, path: /tickets, body: '{ title, reference: $call.key }' }
     idempotency: { lookup: { request: { path: /tickets, query: '{ reference: $call.key }' }, found: '.[0]' } }
     response: '{ id: (.id | tostring) }'
@@ -37,7 +41,14 @@ parameters: { url: { title: Address } }
 base: '{url}/calendar'
 check: { path: /visits }
 feeds:
-  visits: { title: Expected visitors, every: PT30S, request: { path: /visits }, records: '.[]', map: ., emit: visit.changed, emit_existing: true }
+  visits:
+    title: Expected visitors
+    every: PT30S
+    request: { path: /visits }
+    records: '.[]'
+    map: .
+    emit: visit.changed
+    emit_existing: true
 ---
 { kind: connection, name: calendar, title: Calendar, connector: demo-calendar, parameters: { url: ADDRESS }, feeds: [ visits ] }
 ---

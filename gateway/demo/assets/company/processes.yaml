@@ -54,7 +54,7 @@ title: Repairs
 owner: workshop
 key: serial
 form: [ serial, instrument, customer ]
-target: { within: P7D }
+target: { within: P14D }
 fields:
   - { name: serial, title: Serial number, required: true }
   - { name: instrument, title: Instrument, type: choice, choices: [ Microscope, Binoculars, Camera lens ] }
@@ -71,7 +71,7 @@ do:
   - inspect:
       call: human.task
       with: { to: 'role:workshop', title: Inspect the instrument, show: [ serial, instrument ] }
-      metadata: { spalla/milestone: { title: Inspection, target: P4D } }
+      metadata: { spalla/milestone: { title: Inspection, target: P5D } }
   - repair:
       call: human.task
       with: { to: 'role:workshop', title: Repair and clean it, show: [ serial, instrument ] }
@@ -79,4 +79,4 @@ do:
   - ship:
       call: human.task
       with: { to: 'role:workshop', title: Send it back, show: [ serial, customer ] }
-      metadata: { spalla/milestone: { title: Dispatch, target: P4D } }
+      metadata: { spalla/milestone: { title: Dispatch, target: P5D } }

@@ -4,14 +4,25 @@ name: working-hours
 title: Working hours
 hours: [ { days: [ mon, tue, wed, thu, fri ], from: '06:00', until: '20:00' } ]
 ---
-{ kind: access-rule, name: entrances, title: Staff at the entrances, everybody: true, doors: [ hq/turnstile-1, hq/turnstile-2, plant/turnstile-1, depot/turnstile-1 ] }
+kind: access-rule
+name: entrances
+title: Staff at the entrances
+everybody: true
+doors: [ hq/turnstile-1, hq/turnstile-2, plant/turnstile-1, depot/turnstile-1 ]
 ---
-{ kind: access-rule, name: meeting-rooms, title: Meeting rooms, everybody: true, doors: [ hq/lock-orion, hq/lock-vega, hq/lock-lyra ], schedule: working-hours }
+kind: access-rule
+name: meeting-rooms
+title: Meeting rooms
+everybody: true
+doors: [ hq/lock-orion, hq/lock-vega, hq/lock-lyra ]
+schedule: working-hours
 ---
 kind: monitor
 name: plant/lens-store
 title: Lens store
 when: [ { device: plant/temperature-2, property: temperature, is: above, value: 26 } ]
+# The history has no readings between its working days.
+silent_after: P7D
 keep: { days: 365 }
 ---
 kind: policy

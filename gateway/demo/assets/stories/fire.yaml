@@ -50,7 +50,10 @@ watch:
 view:
   screens:
     - { seat: gus@plant, kind: desk, caption: Gus at the guard’s console, path: '/doors?site=plant' }
-    - { seat: sam@plant, kind: phone, caption: 'Sam’s phone, the fire warden', path: '${ if .all_clear then "/muster/plant" else null end }' }
+    - seat: sam@plant
+      kind: phone
+      caption: 'Sam’s phone, the fire warden'
+      path: '${ if .all_clear then "/muster/plant" else null end }'
     - { seat: petra.novak@plant, kind: phone, caption: 'Petra’s phone, in production', path: '${ if .all_clear then "/" else null end }' }
   strip: ${ .strip }
   proof: ${ .proof }

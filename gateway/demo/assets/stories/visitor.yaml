@@ -86,7 +86,10 @@ view:
     - { seat: rita, kind: desk, caption: Rita at the front desk, path: '${ if .case then "/visits/" + .case else "/visits" end }' }
     - { seat: anna, kind: phone, caption: Anna’s phone, path: '${ if .case then "/visits/" + .case else null end }' }
     # A visitor looks at the phone again when something has happened.
-    - { seat: visitor, kind: phone, caption: Ida’s phone, path: '${ if .page then "\(.page)?step=\(.visit.steps | length)" else null end }' }
+    - seat: visitor
+      kind: phone
+      caption: Ida’s phone
+      path: '${ if .page then "\(.page)?step=\(.visit.steps | length)" else null end }'
   strip: ${ .strip }
   proof: ${ .proof }
   visit: >-

@@ -2,8 +2,9 @@
 do:
   - { request: { at: plant, path: '/work-items?site=plant' }, save: work }
   - each: >-
-      ${ .all_clear as $id | [ .work.data[] | select(.id == $id) | ([ "user:gus@example.com", "user:greta@example.com" ] - [ .votes[].by ])[]
-                               | { guard: ltrimstr("user:") } ] }
+      ${ .all_clear as $id
+         | [ .work.data[] | select(.id == $id) | ([ "user:gus@example.com", "user:greta@example.com" ] - [ .votes[].by ])[]
+             | { guard: ltrimstr("user:") } ] }
     request: { at: plant, as: '${ .guard }', path: '${ "/work-items/\(.all_clear)/complete" }', body: { choice: all-clear } }
   - each: '${ [ .work.data[] | select(.data.device? == "plant/fire-panel") | { alarm: .id } ] }'
     request: { at: plant, as: gus@example.com, path: '${ "/work-items/\(.alarm)/complete" }', body: { choice: acknowledge } }

@@ -1,4 +1,4 @@
-# A plan is no flow, so its records have no case. They are those of the emergency, of its roll call, and the commands that no flow has given.
+# A plan is no flow, so its records have no case. They are those of the emergency and its roll call, and the commands of no flow.
 do:
   - request: { at: plant, path: '${ "/audit?group=site:plant&names=true&limit=1000&from=\(.began | todate)" }' }
     save: records

@@ -1,11 +1,14 @@
-# The working days of the last `days`. The gateways do all of this work, while their clock jumps from one moment to the next.
+# The last `days`. The gateways do all of this work, while their clock jumps from one moment to the next. A day takes some seconds, so
+# before the last week, only Mondays and Thursdays have work.
 do:
   - play: processes
   - { file: company/rules.yaml, save: text }
   - request: { at: hq, path: /apply, body: '${ .text }' }
   - each: >-
-      ${ ($now / 86400 | floor) as $first
-         | [ range(1; .days) | { number: ., midnight: (($first + .) * 86400) } | select((.midnight / 86400 + 3) % 7 < 5) ] }
+      ${ ($now / 86400 | floor) as $first | .days as $days
+         | [ range(1; $days) | (($first + . + 3) % 7) as $weekday
+             | select($weekday == 0 or $weekday == 3 or ($weekday < 5 and $days - . < 7))
+             | { number: ., midnight: (($first + .) * 86400) } ] }
     play: working-day
   - { set: { time: '${ $now + .days * 86400 }' }, do: [ play: jump ] }
   - each:

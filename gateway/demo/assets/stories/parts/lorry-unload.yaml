@@ -1,5 +1,7 @@
 do:
-  - { request: { at: plant, as: sam@example.com, method: PUT, path: '/attachments?name=seal.png', upload: company/seal.png }, save: file, until: true }
+  - request: { at: plant, as: sam@example.com, method: PUT, path: '/attachments?name=seal.png', upload: company/seal.png }
+    save: file
+    until: true
   - request:
       at: plant
       as: sam@example.com

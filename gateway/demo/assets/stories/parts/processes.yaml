@@ -3,7 +3,11 @@ do:
   - { request: { at: hq, path: /registers }, save: registers }
   - if: ${ .registers.data | all(.name != "lorry") }
     do:
-      - request: { at: hq, method: PUT, path: /mail, body: { host: 127.0.0.1, port: '${ .mail_port }', encryption: none, sender: spalla@example.com } }
+      - request:
+          at: hq
+          method: PUT
+          path: /mail
+          body: { host: 127.0.0.1, port: '${ .mail_port }', encryption: none, sender: spalla@example.com }
       # The process for lorries replaces this flow, which listens to the same camera.
       - request: { at: hq, path: /flows/spalla/goods-gate/settings, body: { site: plant, enabled: false } }
       - { file: company/processes.yaml, save: text }
