@@ -2,7 +2,7 @@
 
 import { labelPrinter } from "./company/desk.mjs";
 import { Mailbox } from "./company/mailbox.mjs";
-import { fillWorkshop, WORKSHOP } from "./company/workshop.mjs";
+import { fillWorkshop, workshop } from "./company/workshop.mjs";
 import { Demo, until } from "./demo.mjs";
 
 // For what takes a second on an idle machine.
@@ -19,12 +19,13 @@ const ADDED = [
 ];
 
 export class FurnishedDemo extends Demo {
-  async furnish() {
+  // `register` and `title` name the workshop. A demo with history has a register `repair` of its own.
+  async furnish(register, title) {
     [this.mailbox, this.printer] = [await Mailbox.start(), await labelPrinter()];
     const printer = `{ kind: printer, name: desk, title: Front desk, site: hq, address: "zpl://127.0.0.1:${this.printer.port}", width_mm: 100, length_mm: 50 }`;
-    await this.declare([...ADDED, printer, WORKSHOP].join("\n---\n"));
+    await this.declare([...ADDED, printer, workshop(register, title)].join("\n---\n"));
     await this.api("/watch-list", { names: ["Boris Banned"], reason: "Took photos of the lab" });
-    this.entries = await fillWorkshop(async (path, body) => (await this.api(path, body)).data, "hq");
+    this.entries = await fillWorkshop(async (path, body) => (await this.api(path, body)).data, "hq", register);
   }
 
   async stop() {

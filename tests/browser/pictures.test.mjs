@@ -4,6 +4,7 @@
 import assert from "node:assert/strict";
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { after, before, test } from "node:test";
+import { enter } from "./company/processes.mjs";
 import { FurnishedDemo } from "./furnished-demo.mjs";
 import { withPalette } from "./palette-png.mjs";
 import operators from "./pictures/operators.mjs";
@@ -15,6 +16,7 @@ import staff from "./pictures/staff.mjs";
  * @property {string} as The person of the demo who opens the page.
  * @property {string | ((demo: FurnishedDemo) => Promise<string>)} at The address of the page.
  * @property {(page: import("playwright-core").Page, demo: FurnishedDemo) => Promise<unknown>} [steps] What they do there.
+ * @property {Record<string, unknown>} [values] What they then enter, by the name or the label of each control. Nothing is sent.
  * @property {string} [of] The selector of the element that the picture shows; default: `main`.
  * @property {number} [height] Pixels after which the picture is cut off.
  * @property {boolean} [phone]
@@ -29,7 +31,7 @@ const DESKTOP = { width: 1200, height: 900 };
 const PHONE = { width: 390, height: 844 };
 const HEIGHT_DEFAULT = 640;
 const MARGIN = 12;
-const HISTORY_DAYS = 30;
+const HISTORY_DAYS = 7;
 const STEP_TIME_MAX = 20_000;
 // emergency-screens.test.mjs and hospital-emergency.test.mjs take these.
 const OF_EMERGENCIES = ["fire-employee", "fire-guard", "fire-warden", "start-emergency", "emergency-plan"];
@@ -44,7 +46,7 @@ before(async () => {
   assert.deepEqual(wanted.filter((name) => !PICTURES[name]), [], "PICTURES has unknown names");
   mkdirSync(FOLDER, { recursive: true });
   demo = await FurnishedDemo.start({}, "wan", HISTORY_DAYS);
-  await demo.furnish();
+  await demo.furnish("tools", "Tool repairs");
 });
 after(() => demo?.stop());
 
@@ -57,6 +59,16 @@ function measure(element) {
   const isWholePage = element.matches("main");
   const bottom = isWholePage ? Math.max(...[...element.children].map((child) => child.getBoundingClientRect().bottom)) : box.bottom;
   return { x: box.x + scrollX, y: box.y + scrollY, width: box.width, height: bottom - box.y, isWholePage };
+}
+
+/**
+ * @param {import("playwright-core").Page} page
+ * @param {Record<string, unknown>} values
+ */
+async function fillIn(page, values) {
+  await enter(page, values);
+  await page.locator(":focus").evaluateAll((controls) => controls.forEach((control) => control.blur()));
+  await page.evaluate(() => scrollTo(0, 0));
 }
 
 /**
@@ -87,6 +99,7 @@ for (const name of wanted.toSorted((one, other) => Number(PICTURES[one]?.last ??
     const response = await page.open(typeof picture.at === "string" ? picture.at : await picture.at(demo));
     assert.equal(response.status(), 200);
     await picture.steps?.(page, demo);
+    if (picture.values) await fillIn(page, picture.values);
     const file = await crop(page, picture);
     writeFileSync(new URL(`${name}.png`, FOLDER), file);
     assert.ok(file.length <= PICTURE_LEN_MAX, `${file.length} bytes`);

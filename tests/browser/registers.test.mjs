@@ -5,14 +5,14 @@ import { readFileSync, readdirSync } from "node:fs";
 import { after, before, test } from "node:test";
 import jsQR from "jsqr";
 import { PNG } from "pngjs";
-import { fillWorkshop, WORKSHOP } from "./company/workshop.mjs";
+import { fillWorkshop, workshop } from "./company/workshop.mjs";
 import { screenshot } from "./screenshot.mjs";
 import { Gateway } from "./single-gateway.mjs";
 
 let gateway, entries, phone;
 before(async () => {
   gateway = await Gateway.start();
-  await gateway.api("/apply", `${WORKSHOP}---\n{ kind: person, id: sven, name: Sven Stores, roles: [ stores ] }`);
+  await gateway.api("/apply", `${workshop()}---\n{ kind: person, id: sven, name: Sven Stores, roles: [ stores ] }`);
   entries = await fillWorkshop((path, body) => gateway.api(path, body), "soho");
   phone = await gateway.as("sven", { viewport: { width: 390, height: 844 }, hasTouch: true });
 });

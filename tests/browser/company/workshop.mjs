@@ -2,10 +2,10 @@
 
 import { until } from "../demo.mjs";
 
-export const WORKSHOP = `
+export const workshop = (name = "repair", title = "Repairs") => `
 kind: register
-name: repair
-title: Repairs
+name: ${name}
+title: ${title}
 owner: stores
 key: serial
 form: [ serial, tool, weight, customer, supplier, parts, photo ]
@@ -22,7 +22,7 @@ fields:
 ---
 { kind: register, name: suppliers, title: Suppliers, owner: stores, key: company, fields: [ { name: company }, { name: valid_until, type: day } ] }
 ---
-document: { dsl: '1.0.3', namespace: shop, name: repair, version: '1.0.0', title: Repair, metadata: { spalla/register: repair, spalla/scope: site } }
+document: { dsl: '1.0.3', namespace: shop, name: repair, version: '1.0.0', title: Repair, metadata: { spalla/register: ${name}, spalla/scope: site } }
 do:
   - accept: { call: human.task, with: { to: 'role:stores', title: Accept the tool }, metadata: { spalla/milestone: { title: At the counter, target: PT30M } } }
   - price: { call: entry.save-values, with: { values: { cost: '\${ $entry.weight * 2 }' } }, metadata: { spalla/milestone: Being priced } }
@@ -31,11 +31,11 @@ do:
 `;
 
 // `api` returns the `data` of a response. Returns the ids of the entries.
-export async function fillWorkshop(api, site) {
+export async function fillWorkshop(api, site, name = "repair") {
   const add = async (register, values) => (await api(`/registers/${register}/entries`, { site, values })).id;
   const supplier = await add("suppliers", { company: "Kern Motors", valid_until: "2030-03-31" });
   const repair = async (serial, steps, values) => {
-    const id = await add("repair", { serial, tool: "Drill", customer: "Carl Kunde", ...values });
+    const id = await add(name, { serial, tool: "Drill", customer: "Carl Kunde", ...values });
     for (let step = 0; step < steps; step++) {
       await until("the entry waits", async () => (await api(`/entries/${id}`)).actions.includes("go-on"));
       await api(`/entries/${id}`, { action: "go-on", reason: "Done at the bench" });

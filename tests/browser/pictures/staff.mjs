@@ -19,7 +19,8 @@ do:
         title: Unload the lorry
         checks: [ Seal intact, No pests ]
         ask: [ { name: temperature, type: number, unit: °C, title: Temperature of the goods } ]`;
-const REPAIR = "/flows/edit?flow=shop%2Frepair%3A1.0.0";
+const GUEST = { host: "Anna Host", name: "Lena Fischer", company: "Jena Glass", email: "lena@example.org" };
+const REPAIR = "/flows/edit?flow=halden%2Frepair%3A1.0.0";
 
 /** @typedef {import("../furnished-demo.mjs").FurnishedDemo} Demo */
 
@@ -82,12 +83,13 @@ async function search(page) {
 async function pasteProcedure(page) {
   await page.getByRole("button", { name: "Paste a written procedure" }).click();
   await page.getByLabel("Numbered or bulleted list").fill(PROCEDURE);
+  await page.getByLabel("Who does these steps").selectOption({ label: "Guard" });
 }
 
 /** @param {import("playwright-core").Page} page */
 async function showCode(page) {
   await page.getByText("Code", { exact: true }).click();
-  await page.locator(".cm-editor").waitFor();
+  await page.locator(".source .CodeMirror").waitFor();
 }
 
 /** @param {import("playwright-core").Page} page */
@@ -100,14 +102,19 @@ async function showAlarm(page) {
 /** @type {Record<string, import("../pictures.test.mjs").Picture>} */
 export default {
   messages: { as: "anna", at: "/account", of: "#messages" },
-  request: { as: "anna", at: "/requests/new?flow=spalla%2Fmaterial-pass" },
+  request: {
+    as: "anna",
+    at: "/requests/new?flow=spalla%2Fmaterial-pass",
+    values: { Material: "2 microscopes, HO-4113 and HO-4126", "Where it goes": "Trade fair in Jena" },
+    height: 760,
+  },
   "work-item": { as: "anna", at: checklist, phone: true },
   host: { as: "visitor", at: questionToHost, phone: true },
 
   identity: { as: "rita", at: async (demo) => `/visits/${await arrive(demo, "Mei Chen")}`, height: 420 },
   desk: { as: "rita", at: "/visits?site=hq" },
-  "walk-in": { as: "rita", at: "/visits/new?here=yes" },
-  invite: { as: "rita", at: "/visits/new" },
+  "walk-in": { as: "rita", at: "/visits/new?here=yes", values: GUEST, height: 760 },
+  invite: { as: "rita", at: "/visits/new", values: GUEST, height: 760 },
   group: { as: "rita", at: group },
   search: { as: "rita", at: "/visits", steps: search, of: "dialog[open]" },
   visit: { as: "rita", at: visitInside },
@@ -123,18 +130,18 @@ export default {
   "ready-flows": { as: "ada", at: "/flows/library?site=hq" },
   builder: { as: "ada", at: "/flows/edit?flow=mill%2Funloading%3A1.0.0", steps: openCard("Unload the lorry") },
   procedure: { as: "ada", at: "/flows/edit", steps: pasteProcedure, of: "dialog[open]", height: 760 },
-  "change-process": { as: "ada", at: REPAIR, steps: openCard("Mend the tool") },
+  "change-process": { as: "ada", at: REPAIR, steps: openCard("Repair and clean it") },
   editor: { as: "ada", at: REPAIR, steps: showCode },
-  board: { as: "olga", at: "/registers/repair" },
+  board: { as: "olga", at: "/registers/tools" },
   "register-import": { as: "olga", at: "/registers/suppliers/import" },
   entry: { as: "olga", at: async (demo) => `/entries/${demo.entries.stopped}` },
   figures: { as: "olga", at: "/registers/lorry/figures" },
   rota: { as: "olga", at: "/duty/rotas/host" },
-  bookings: { as: "olga", at: "/pools/goods-docks" },
-  "monitor-form": { as: "olga", at: "/monitors/new" },
-  monitor: { as: "olga", at: "/monitors/hq/office" },
-  "visit-kind": { as: "olga", at: "/settings/visit-kinds/new" },
-  "badge-printer": { as: "olga", at: "/settings/printers/edit?name=desk" },
+  bookings: { as: "olga", at: "/pools/plant-docks" },
+  "monitor-form": { as: "olga", at: "/monitors/new", values: { title: "Lens store" } },
+  monitor: { as: "olga", at: "/monitors/plant/lens-store" },
+  "visit-kind": { as: "olga", at: "/settings/visit-kinds/new", values: { title: "A patient on ward 3" } },
+  "badge-printer": { as: "olga", at: "/settings/printers/new", values: { title: "Front desk", site: "hq", address: "zpl://printer.example.com" } },
 
   records: { as: "otto", at: "/audit" },
   reports: { as: "otto", at: "/reports" },
