@@ -22,6 +22,7 @@ export function confirmEffects(context) {
 
 export const BROWSER = { viewport: { width: 1280, height: 860 }, locale: "en-GB", reducedMotion: "reduce" };
 const START_TIME_MAX = 240_000;
+const HISTORY_DAY_TIME_MAX = 10_000;
 
 export class Demo {
   // `env`: settings of all gateways, such as `SPALLA_API__URL`. `timing`: the default has the fewest heartbeats, and the slowest failover.
@@ -35,7 +36,8 @@ export class Demo {
     });
     let output = "";
     demo.address = await new Promise((resolve, reject) => {
-      const timer = setTimeout(() => reject(new Error(`the demo did not start in time:\n${output}`)), START_TIME_MAX);
+      const time = START_TIME_MAX + history * HISTORY_DAY_TIME_MAX;
+      const timer = setTimeout(() => reject(new Error(`the demo did not start in time:\n${output}`)), time);
       const read = (text) => {
         output += text;
         const address = output.match(/Open (http:\S+) in a browser/);

@@ -115,6 +115,7 @@ test("a lorry goes through camera, scale, ERP and ticket", async () => {
   const strip = await play(page);
   const answers = ["ERP system: has the order", "ERP system: booked the goods", "Service desk: opened a ticket"];
   for (const entry of [...answers, "Goods gate, in: opened", "Goods gate, out: opened"]) assert.ok(strip.includes(entry), String(strip));
+  assert.deepEqual((await play(page)).toSorted(), strip.toSorted());
   await assertCalm();
   await page.context().close();
 });
@@ -123,6 +124,7 @@ test("a fire releases the doors, and ends with a roll call and the all-clear", a
   const page = await openStory("Follow a fire");
   const strip = await play(page);
   for (const entry of ["Office: released", "Office: locked again"]) assert.ok(strip.includes(entry), String(strip));
+  assert.equal((await play(page)).length, strip.length);
   assert.equal((await demo.api("/muster/plant")).data.started_at, null);
   await assertCalm();
   await page.context().close();
@@ -140,6 +142,7 @@ test("the owner of a process adds a step in the builder, and the next entry has 
   await form.getByLabel("What to do", { exact: true }).fill("Take a photo of the damage");
   await form.getByLabel("Who", { exact: true }).selectOption({ label: "Workshop" });
   await sleep(SETTLE_TIME);
+  await page.locator(".flow-bar").evaluate((bar) => scrollBy(0, bar.getBoundingClientRect().top - 16));
   writePicture("process-builder", withPalette(await page.screenshot()));
   await page.locator("button[name=deploy]").click();
   await page.waitForURL(/done=flow-deployed/);
@@ -150,5 +153,7 @@ test("the owner of a process adds a step in the builder, and the next entry has 
   await page.goto(`${seat}/registers/repair/new?site=hq`);
   await page.getByLabel("Serial number").fill("HO-9000");
   await page.locator("main button.primary").click();
-  await page.getByText("Take a photo of the damage").first().waitFor();
+  await page.waitForURL(/done=entry-added/);
+  await page.goto(`${seat}/my-work`);
+  await page.getByText("Take a photo of the damage (HO-9000)").waitFor();
 });

@@ -1,4 +1,4 @@
-# What the company needs for its stories: the ready process for lorries with its ERP system, and a small process of its own for the builder.
+# What the company needs for its stories: the ready process for lorries with its ERP system, and the register of `repair.yaml`.
 # ADDRESS is replaced.
 kind: connector
 name: demo-erp
@@ -59,24 +59,3 @@ fields:
   - { name: serial, title: Serial number, required: true }
   - { name: instrument, title: Instrument, type: choice, choices: [ Microscope, Binoculars, Camera lens ] }
   - { name: customer, title: Customer }
----
-document:
-  dsl: '1.0.3'
-  namespace: halden
-  name: repair
-  version: '1.0.0'
-  title: Repair of an instrument
-  metadata: { spalla/register: repair, spalla/scope: site }
-do:
-  - inspect:
-      call: human.task
-      with: { to: 'role:workshop', title: Inspect the instrument, show: [ serial, instrument ] }
-      metadata: { spalla/milestone: { title: Inspection, target: P5D } }
-  - repair:
-      call: human.task
-      with: { to: 'role:workshop', title: Repair and clean it, show: [ serial, instrument ] }
-      metadata: { spalla/milestone: { title: In the workshop, target: P5D } }
-  - ship:
-      call: human.task
-      with: { to: 'role:workshop', title: Send it back, show: [ serial, customer ] }
-      metadata: { spalla/milestone: { title: Dispatch, target: P5D } }

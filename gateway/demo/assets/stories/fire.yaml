@@ -12,6 +12,7 @@ steps:
     text: The plant is on its own, and its fire alarm panel confirms a fire.
     do:
       - event: { device: plant/fire-panel, name: fire-confirmed, data: {} }
+      - set: { alarm_at: '${ $now }' }
       - { request: { at: plant, path: /emergencies }, save: emergencies, until: '${ any(.emergencies.data[]; .site == "plant") }' }
       - set: { all_clear: '${ first(.emergencies.data[] | select(.site == "plant")).all_clear }' }
       - keep: ${ "/my-work/" + .all_clear }
@@ -38,7 +39,7 @@ steps:
   - name: proof
     title: Prove it
     text: The doors are locked again. Bring the network back, and check the records.
-    do: [ play: reconnect, play: fire-records, play: proof ]
+    do: [ play: outlast-alarm, play: reconnect, play: fire-records, play: proof ]
 
 watch:
   - if: ${ .all_clear }
@@ -59,5 +60,6 @@ view:
   proof: ${ .proof }
 
 abandon:
+  - { if: '${ .all_clear }', play: all-clear, may_fail: true }
+  - { if: '${ .all_clear }', play: outlast-alarm }
   - fault: restore
-  - { if: '${ .all_clear }', play: all-clear }

@@ -65,10 +65,18 @@ view:
       kind: phone
       caption: Sam’s phone
       path: ${ if .work.data[0].checks[0] then "/my-work/" + .work.data[0].id elif .case then "/entries/" + .case else null end }
-    - { seat: visitor@plant, kind: phone, caption: Dora’s phone, path: '${ .link }' }
+    - seat: visitor@plant
+      kind: phone
+      caption: Dora’s phone
+      path: ${ if .link and .entry.data.values.signed then .link + "?signed" else .link end }
   strip: ${ .strip }
   proof: ${ .proof }
 
 abandon:
   - fault: restore
+  # The driver is on the roll call.
+  - if: ${ .entry.data | .values.signed and .closed_at == null }
+    request: { at: plant, path: '${ "/visits/\(.case)/check-out" }', body: { returns: false } }
+    until: true
+    may_fail: true
   - request: { at: plant, path: '${ "/instances/\(.case)/cancel" }', body: { reason: The story was started again } }

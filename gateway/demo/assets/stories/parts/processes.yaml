@@ -12,6 +12,8 @@ do:
       - request: { at: hq, path: /flows/spalla/goods-gate/settings, body: { site: plant, enabled: false } }
       - { file: company/processes.yaml, save: text }
       - request: { at: hq, path: /apply, body: '${ .services as $address | .text | gsub("url: ADDRESS"; "url: " + $address) }' }
+      - { file: company/repair.yaml, save: text }
+      - request: { at: hq, path: /apply, body: '${ .text }' }
       - request: { at: hq, path: /emergency-plans/change-over, body: {} }
       # The ready plan serves all buildings, so that a fire evacuates only its own.
       - each: [ { building: hq }, { building: plant }, { building: depot } ]

@@ -1,7 +1,7 @@
-# Adds the records that name an event of the story, or its `case`, to the story's `records`. The strip has each door that has moved, and
+# Adds the records that name an event of the story, or its visitor, to the story's `records`. The strip has each door that has moved, and
 # each other system that has reported or answered.
 do:
-  - set: { terms: '${ [ .sent + [ .case // .run ] ] | tojson | @uri }' }
+  - set: { terms: '${ [ .sent + [ .visit.data.journey.visitor_id // .run ] ] | tojson | @uri }' }
   - request: { at: '${ .site }', path: '${ "/audit?group=site:\(.site)&names=true&limit=300&from=\(.began | todate)&terms=\(.terms)" }' }
     save: named
   - set:
