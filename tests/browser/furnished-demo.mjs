@@ -11,7 +11,7 @@ const ADDED = [
   "{ kind: person, id: tablet@example.com, name: Entrance, roles: [ kiosk ] }",
   "{ kind: access-group, name: cleaners, title: Cleaners }",
   "{ kind: schedule, name: mornings, title: Mornings, hours: [ { days: [ mon, tue, wed, thu, fri, sat, sun ], from: '06:00', until: '09:00' } ] }",
-  "{ kind: access-rule, name: mornings, title: Mornings, everybody: true, doors: [ hq/lock-lyra ], schedule: mornings }",
+  "{ kind: access-rule, name: mornings, title: Mornings, everybody: true, doors: [ depot/lock-office ], schedule: mornings }",
   `{ kind: holiday-calendar, name: closed, title: Closed, holidays: [ { date: '${new Date(Date.now() + 3 * 86_400_000).toISOString().slice(0, 10)}', title: Outing } ] }`,
   "{ kind: rota, name: host, shifts: [ { days: [ mon, tue, wed, thu, fri ], from: '07:00', until: '19:00', people: [ anna@example.com ] } ] }",
   "{ kind: monitor, name: hq/office, title: Office, when: [ { device: hq/temperature-1, property: temperature, is: above, value: 60 } ], keep: { days: 30 } }",

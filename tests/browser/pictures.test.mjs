@@ -19,7 +19,7 @@ import staff from "./pictures/staff.mjs";
  * @property {Record<string, unknown>} [values] What they then enter, by the name or the label of each control. Nothing is sent.
  * @property {string} [of] The selector of the element that the picture shows; default: `main`.
  * @property {number} [height] Pixels after which the picture is cut off.
- * @property {boolean} [phone]
+ * @property {keyof SCREENS} [screen] Default: `desktop`.
  * @property {boolean} [last] Leaves something that would show in other pictures, such as an alarm.
  */
 
@@ -27,8 +27,7 @@ const MANUAL = new URL("../../gateway/docs/", import.meta.url);
 const FOLDER = process.env.WRITE_DOCS === "1" ? new URL("images/", MANUAL) : new URL("../../target/screenshots/", import.meta.url);
 // The program contains the manual with its pictures.
 const PICTURE_LEN_MAX = 60_000;
-const DESKTOP = { width: 1200, height: 900 };
-const PHONE = { width: 390, height: 844 };
+const SCREENS = { desktop: { width: 1200, height: 900 }, tablet: { width: 960, height: 720 }, phone: { width: 390, height: 844 } };
 const HEIGHT_DEFAULT = 640;
 const MARGIN = 12;
 const HISTORY_DAYS = 7;
@@ -93,7 +92,7 @@ async function crop(page, { of = "main", height = HEIGHT_DEFAULT }) {
 for (const name of wanted.toSorted((one, other) => Number(PICTURES[one]?.last ?? false) - Number(PICTURES[other]?.last ?? false))) {
   test(`the picture ${name}`, async (context) => {
     const picture = PICTURES[name];
-    const page = await demo.as(picture.as, { viewport: picture.phone ? PHONE : DESKTOP });
+    const page = await demo.as(picture.as, { viewport: SCREENS[picture.screen ?? "desktop"] });
     context.after(() => page.context().close());
     page.setDefaultTimeout(STEP_TIME_MAX);
     const response = await page.open(typeof picture.at === "string" ? picture.at : await picture.at(demo));

@@ -2,21 +2,29 @@
 
 import { edit } from "../edit.mjs";
 
+/** @param {import("playwright-core").Page} page */
+async function addSpareCard(page) {
+  await page.fill("#number", "7700900");
+  await page.getByRole("button", { name: "Add spare card" }).click();
+  await page.locator("#spare-cards").waitFor();
+}
+
 /** @type {Record<string, import("../pictures.test.mjs").Picture>} */
 export default {
-  "access-rule": { as: "olga", at: "/access/rules/mornings" },
+  "access-rule": { as: "olga", at: "/access/rules/meeting-rooms" },
   "person": { as: "olga", at: "/people/anna%40example.com?tab=cards" },
   "stop-access": {
     as: "olga",
     at: "/people/anna%40example.com",
     steps: (page) => page.getByRole("button", { name: "Stop access…" }).click(),
     of: "#stop-access",
+    height: 760,
   },
   "card-format": { as: "olga", at: "/access/card-formats/hq" },
-  "spare-cards": { as: "olga", at: "/spare-cards" },
+  "spare-cards": { as: "olga", at: "/spare-cards", steps: addSpareCard },
   "door-control": { as: "olga", at: "/doors/hq/lock-orion/control" },
-  "holidays": { as: "olga", at: "/access/holidays" },
-  "who-could-enter": { as: "olga", at: "/access/doors/hq/lock-lyra/history" },
+  "holidays": { as: "olga", at: "/access/holidays", height: 760 },
+  "who-could-enter": { as: "olga", at: "/access/doors/hq/lock-vega/history?search=Anna", height: 1000 },
   "people": { as: "olga", at: "/people", height: 480 },
   "privacy-request": { as: "olga", at: "/erasure" },
   "import-people": { as: "olga", at: "/people/import" },
@@ -58,7 +66,12 @@ export default {
 
   "control-plane": { as: "carla", at: "/fleet" },
   "installations": { as: "carla", at: "/meshes" },
-  "escalation": { as: "carla", at: "/operators", values: { url: "mailto:duty@example.com" }, of: "#escalation" },
+  "escalation": { as: "carla", at: "/operators", values: { after_minutes: "5", url: "mailto:duty@example.com" }, of: "#escalation" },
   "cloud-lockdown": { as: "carla", at: "/lockdowns", values: { reason: "Police warning for the district" } },
-  "rollout": { as: "carla", at: "/rollouts", values: { title: "Night guard", allows: ["view", "open"], reason: "A role for the night shift" } },
+  "rollout": {
+    as: "carla",
+    at: "/rollouts",
+    values: { title: "Night guard", allows: ["view", "open"], reason: "A role for the night shift" },
+    height: 900,
+  },
 };

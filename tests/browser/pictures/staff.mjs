@@ -19,6 +19,19 @@ do:
         title: Unload the lorry
         checks: [ Seal intact, No pests ]
         ask: [ { name: temperature, type: number, unit: °C, title: Temperature of the goods } ]`;
+const RAMPS = `
+{ kind: pool, name: ramps, title: Ramps, site: hq, units: [ { name: R1 }, { name: R2 }, { name: R3 } ] }
+---
+document:
+  dsl: '1.0.3'
+  namespace: mill
+  name: slot
+  version: '1.0.0'
+  title: Slot at a ramp
+  metadata: { spalla/scope: site, spalla/business-key: '\${ .plate }' }
+do:
+  - book: { call: resource.allocate, with: { pool: ramps, period: '\${ .slot }' } }
+  - stay: { wait: { days: 2 } }`;
 const GUEST = { host: "Anna Host", name: "Lena Fischer", company: "Jena Glass", email: "lena@example.org" };
 const REPAIR = "/flows/edit?flow=halden%2Frepair%3A1.0.0";
 
@@ -60,9 +73,20 @@ async function group(demo) {
 /** @param {Demo} demo */
 async function checklist(demo) {
   await demo.declare(CHECKLIST);
-  const { id } = (await demo.api("/instances", { flow: "mill/unloading" })).data;
-  const item = await until("the task", async () => (await demo.api(`/work-items?instance=${id}`)).data[0]);
+  const { instance } = (await demo.api("/instances", { flow: "mill/unloading" })).data;
+  const item = await until("the task", async () => (await demo.api(`/work-items?instance=${instance}`)).data[0]);
   return `/my-work/${item.id}`;
+}
+
+/** Tomorrow at the ramps. @param {Demo} demo */
+async function bookings(demo) {
+  await demo.declare(RAMPS);
+  const day = new Date(Date.now() + 86_400_000).toISOString().slice(0, 10);
+  for (const [plate, from, until] of [["J-GL 712", "05", "09"], ["P-TR 48", "07", "12"], ["HVL-G 205", "10", "15"]]) {
+    const slot = { from: `${day}T${from}:00:00Z`, until: `${day}T${until}:00:00Z` };
+    await demo.api("/instances", { flow: "mill/slot", input: { plate, slot } });
+  }
+  return `/pools/ramps?day=${day}`;
 }
 
 /** @param {Demo} demo */
@@ -105,24 +129,24 @@ export default {
   request: {
     as: "anna",
     at: "/requests/new?flow=spalla%2Fmaterial-pass",
-    values: { Material: "2 microscopes, HO-4113 and HO-4126", "Where it goes": "Trade fair in Jena" },
+    values: { Material: "2 microscopes", "Where it goes": "Trade fair in Jena" },
     height: 760,
   },
-  "work-item": { as: "anna", at: checklist, phone: true },
-  host: { as: "visitor", at: questionToHost, phone: true },
+  "work-item": { as: "anna", at: checklist, screen: "phone" },
+  host: { as: "visitor", at: questionToHost, screen: "phone" },
 
-  identity: { as: "rita", at: async (demo) => `/visits/${await arrive(demo, "Mei Chen")}`, height: 420 },
+  identity: { as: "rita", at: async (demo) => `/visits/${await arrive(demo, "Jun Park")}`, height: 560 },
   desk: { as: "rita", at: "/visits?site=hq" },
   "walk-in": { as: "rita", at: "/visits/new?here=yes", values: GUEST, height: 760 },
-  invite: { as: "rita", at: "/visits/new", values: GUEST, height: 760 },
+  invite: { as: "rita", at: "/visits/new", values: GUEST, height: 1000 },
   group: { as: "rita", at: group },
   search: { as: "rita", at: "/visits", steps: search, of: "dialog[open]" },
   visit: { as: "rita", at: visitInside },
   "visitor-log": { as: "rita", at: "/visits?day=today", height: 480 },
-  tablet: { as: "tablet", at: "/kiosk", of: "body", height: 900 },
+  tablet: { as: "tablet", at: "/kiosk", screen: "tablet", of: "body", height: 900 },
 
-  "open-door": { as: "gus", at: "/doors/hq/lock-orion", height: 480 },
-  "watch-list": { as: "gus", at: "/watch-list" },
+  "open-door": { as: "gus", at: "/doors/hq/turnstile-1", height: 580 },
+  "watch-list": { as: "gus", at: "/watch-list", height: 760 },
   blocks: { as: "gus", at: block },
   drill: { as: "gus", at: "/muster/hq" },
   doors: { as: "gus", at: (demo) => demo.alarm().then(() => "/doors?site=plant"), steps: showAlarm, last: true },
@@ -130,17 +154,22 @@ export default {
   "ready-flows": { as: "ada", at: "/flows/library?site=hq" },
   builder: { as: "ada", at: "/flows/edit?flow=mill%2Funloading%3A1.0.0", steps: openCard("Unload the lorry") },
   procedure: { as: "ada", at: "/flows/edit", steps: pasteProcedure, of: "dialog[open]", height: 760 },
-  "change-process": { as: "ada", at: REPAIR, steps: openCard("Repair and clean it") },
+  "change-process": { as: "ada", at: REPAIR, steps: openCard("Repair and clean it"), height: 900 },
   editor: { as: "ada", at: REPAIR, steps: showCode },
-  board: { as: "olga", at: "/registers/tools" },
+  board: { as: "olga", at: "/registers/repair" },
   "register-import": { as: "olga", at: "/registers/suppliers/import" },
   entry: { as: "olga", at: async (demo) => `/entries/${demo.entries.stopped}` },
   figures: { as: "olga", at: "/registers/lorry/figures" },
   rota: { as: "olga", at: "/duty/rotas/host" },
-  bookings: { as: "olga", at: "/pools/plant-docks" },
-  "monitor-form": { as: "olga", at: "/monitors/new", values: { title: "Lens store" } },
-  monitor: { as: "olga", at: "/monitors/plant/lens-store" },
-  "visit-kind": { as: "olga", at: "/settings/visit-kinds/new", values: { title: "A patient on ward 3" } },
+  bookings: { as: "olga", at: bookings },
+  "monitor-form": {
+    as: "olga",
+    at: "/monitors/new",
+    values: { title: "Cold store 1", "reading.0": "depot/temperature-1/temperature", "value.0": "8", team: "guard" },
+    height: 860,
+  },
+  monitor: { as: "olga", at: "/monitors/hq/office" },
+  "visit-kind": { as: "olga", at: "/settings/visit-kinds/new", values: { title: "A patient on ward 3", team: "reception", at_tablet: true } },
   "badge-printer": { as: "olga", at: "/settings/printers/new", values: { title: "Front desk", site: "hq", address: "zpl://printer.example.com" } },
 
   records: { as: "otto", at: "/audit" },
