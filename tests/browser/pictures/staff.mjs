@@ -1,5 +1,5 @@
 // The pictures of the guides for employees, reception, guards, wardens, process owners, authors and auditors. pictures.test.mjs describes
-// the rows.
+// the rows. `search` shows a visitor of `group`, and `builder` the flow of `work-item`, so take each after the other one.
 
 import { until } from "../demo.mjs";
 
@@ -169,8 +169,16 @@ export default {
     height: 860,
   },
   monitor: { as: "olga", at: "/monitors/hq/office" },
-  "visit-kind": { as: "olga", at: "/settings/visit-kinds/new", values: { title: "A patient on ward 3", team: "reception", at_tablet: true } },
-  "badge-printer": { as: "olga", at: "/settings/printers/new", values: { title: "Front desk", site: "hq", address: "zpl://printer.example.com" } },
+  "visit-kind": {
+    as: "olga",
+    at: "/settings/visit-kinds/new",
+    values: { title: "A patient on ward 3", team: "reception", at_tablet: true },
+  },
+  "badge-printer": {
+    as: "olga",
+    at: "/settings/printers/new",
+    values: { title: "Front desk", site: "hq", address: "zpl://printer.example.com" },
+  },
 
   records: { as: "otto", at: "/audit" },
   reports: { as: "otto", at: "/reports" },
