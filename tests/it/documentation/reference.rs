@@ -94,7 +94,7 @@ fn the_reference_of_commands_is_current() {
 #[test]
 fn the_reference_of_functions_is_current() {
     let mut page = String::from(
-        "`spalla flow functions NAME` prints the same texts. [Writing flows](../flows.md#catalog-functions) explains how to call a function.\n",
+        "`spalla flow functions NAME` prints the same texts. [Writing flows](flows.md#catalog-functions) explains how to call a function.\n",
     );
     for function in catalog::functions() {
         let _ = write!(page, "\n## {}\n```text\n{}```\n", function.name, output_of(&["flow", "functions", &function.name]));
