@@ -27,7 +27,7 @@ keep: { days: 365 }
 ---
 kind: policy
 name: meeting-rooms
-title: Access to a meeting room lasts 12 hours at most
+title: A visitor has a meeting room for 12 hours at most
 mode: enforce
-applies_to: { actions: [ grant ], areas: [ room/* ] }
+applies_to: { actions: [ grant ], flows: [ spalla/visitor ], areas: [ room/* ] }
 require: { maximum_validity: PT12H }

@@ -45,5 +45,5 @@ pool-never-free = No later period of that length is free.
 
 ## The form
 form-parking-schedule = Opening hours
-form-parking-schedule-hint = A booking must lie within them. They need a building, whose holidays count. You find the schedules under Access.
+form-parking-schedule-hint = A booking must lie within them. They need a building, whose holidays count. You find the schedules under People.
 form-parking-capacity = Holders at once
