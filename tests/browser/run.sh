@@ -18,7 +18,7 @@ fi
 cargo build --locked --manifest-path ../../Cargo.toml
 npm ci --engine-strict --loglevel=error --no-audit --no-fund
 # The scripts of the pages, and one company each for a visit, a lorry and a fire. All other files are the long ones.
-quick=(emergency-screens food-plant login keyboard live-pages roll-call desk registers setup drivers fields work-items getting-started names)
+quick=(emergency-screens food-plant login keyboard live-pages roll-call desk registers setup drivers fields work-items getting-started search names)
 if [ $# = 0 ]; then
   set -- "${quick[@]/%/.test.mjs}"
 elif [ "$1" = --long ]; then
