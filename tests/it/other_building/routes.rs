@@ -208,7 +208,7 @@ pub const EVERYBODY: &str = "
     ListWorkItems ListPendingChanges ListFlows ListRequestForms ListRequests
     ListEmergencies ListEmergencyPlans ShowOwnPin ChooseOwnPin
     UploadAttachment ShowOwnChannels ChooseChannels TestOwnChannels StartPushSubscription AddPushDevice RemovePushDevice
-    CreateVisit PreviewVisitList ListVisits ListVisitBuildings";
+    CreateVisit PreviewVisitList ListVisits ListVisitBuildings Find";
 
 /// Ends the streams.
 pub const LOG_OUT: &str = "LogOut";
