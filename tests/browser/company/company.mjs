@@ -342,6 +342,7 @@ export async function rollCall(page, site) {
 export async function fill(page, values) {
   for (const [name, value] of Object.entries(values)) {
     const field = page.locator(`form.card [name='${name}']`);
+    await field.waitFor({ state: "attached" });
     if (!(await field.isVisible())) await page.locator("details", { has: page.locator(`[name='${name}']`) }).locator("summary").click();
     if (value === true) await field.check();
     else if (name === "site") await Promise.all([page.waitForEvent("load"), field.selectOption(value)]);
