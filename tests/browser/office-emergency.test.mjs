@@ -116,10 +116,12 @@ test("a fire drill releases the doors, reaches staff and guests, and names who w
   await nina.open("/");
   assert.match(await nina.innerText(".frame"), /^FIRE DRILL · SoHo studio[^]*Leave the building now./);
   await nina.save("employee-phone");
-  await nina.press("I need help");
+  // `shows` reloads the page, which would cancel an answer that is not sent yet.
+  const answer = (name) => Promise.all([nina.waitForResponse((response) => response.request().method() === "POST"), nina.press(name)]);
+  await answer("I need help");
   await nina.shows("The roll call shows that you need help.");
   await nina.open("/");
-  await nina.press("I am safe");
+  await answer("I am safe");
   await nina.shows("Do not go back before the all-clear.");
   await nina.setViewportSize(desktop);
 
