@@ -64,7 +64,7 @@ pub(crate) fn handle_event(context: &mut ApplyContext, event: &Event, is_relayed
         if context.state.group.site().is_some() {
             lifecycle::start_by_alarm(context, start);
         } else if !is_relayed || start.site != device.site() {
-            stand_in::begin(context, start);
+            stand_in::begin(context, start, dedupe::event_key(event));
         }
     }
 }

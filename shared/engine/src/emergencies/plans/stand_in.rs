@@ -37,9 +37,10 @@ const WAIT_MAX_MS: u64 = 5 * 60_000;
 /// The owner of the holds, in place of a flow.
 const HOLDER: &str = "emergency-plan";
 
-pub(super) fn begin(context: &mut ApplyContext, start: Start) {
+pub(super) fn begin(context: &mut ApplyContext, start: Start, alarm_key: Arc<str>) {
     let now = context.now;
     if let Some(id) = context.state.emergencies.find(&start.site, start.plan.short_name()).map(|running| running.id.clone()) {
+        update(context.state, &id, |stand_in| stand_in.alarm_key = alarm_key);
         let Some(running) = context.state.emergencies.get_mut(&id) else { return };
         running.alarm_at = now;
         if running.all_clear.is_some() {
@@ -47,7 +48,7 @@ pub(super) fn begin(context: &mut ApplyContext, start: Start) {
         }
         return;
     }
-    let running = RunningPlan { stand_in: Some(StandIn::default()), ..start.into_running(context) };
+    let running = RunningPlan { stand_in: Some(StandIn { alarm_key, ..StandIn::default() }), ..start.into_running(context) };
     review_in(context, &running.id, if running.plan.fire { RELEASE_AFTER_MS } else { WAIT_MAX_MS });
     context.state.emergencies.running.push(running);
 }

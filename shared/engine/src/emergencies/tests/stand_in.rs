@@ -142,6 +142,24 @@ fn a_fire_that_a_cut_off_building_has_ended_does_not_start_again() {
 }
 
 #[test]
+fn an_alarm_that_reaches_the_mesh_after_the_all_clear_starts_the_plan_only_if_the_building_has_not_had_it() {
+    for (id_in_mesh, expected) in [("first", Normal), ("second", Released)] {
+        let mut company = Company::new();
+        let alarm = company.hq.event_of("panel", "spalla.device.fire-confirmed", "{}");
+        let with_id =
+            |id: &str| Command::Event { event: spalla_shared::event::Event { id: id.into(), ..alarm.clone() }, historical: false };
+        company.hq.apply(with_id("first"));
+        company.wait_s(2);
+        company.hq.vote("all-clear");
+        company.wait_s(2);
+        company.mesh.apply(with_id(id_in_mesh)).reply.unwrap();
+        company.exchange();
+        assert_eq!((company.wait_s(15), company.hq.door(DOOR).0), (vec![], expected), "{id_in_mesh}");
+        assert!(company.has_nothing_left_in_mesh());
+    }
+}
+
+#[test]
 fn a_building_that_has_lost_its_data_starts_the_fire_plan_again_and_no_drill() {
     for (is_drill, expected) in [(false, Released), (true, Normal)] {
         let mut company = Company::new();

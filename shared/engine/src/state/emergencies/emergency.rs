@@ -90,6 +90,9 @@ pub enum FireMeanwhile {
 /// What the mesh group has done in place of a building.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct StandIn {
+    /// The deduplication key of the newest alarm, by which the building recognises one that it has had itself.
+    #[serde(default)]
+    pub alarm_key: Arc<str>,
     pub doors: BTreeMap<DeviceId, Release>,
     /// The messages have been sent, and the all-clear is asked for.
     pub is_announced: bool,
