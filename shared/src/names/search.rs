@@ -1,12 +1,17 @@
 //! What somebody types to find a name. The pages filter by the same rules (`names.js`), except that they cannot transliterate.
 
-use super::{fold, is_separator, is_written_without_blanks, transcription};
+use super::{fold, is_ignored, is_separator, is_written_without_blanks, transcription};
 use crate::search_text::folded;
 use icu_normalizer::DecomposingNormalizerBorrowed;
+use std::borrow::Cow;
 use std::cell::OnceCell;
 
 /// Letters from which a word is also found in the middle of another: `Donald` in `MacDonald`.
 const INNER_LEN_MIN: usize = 4;
+/// Bytes that hold the id, the name and the address of most people.
+const TEXTS_LEN_USUAL: usize = 128;
+/// How people write these letters if their keyboard lacks them.
+const SPELLED_OUT: [(char, &str); 5] = [('ä', "ae"), ('ö', "oe"), ('ø', "oe"), ('ü', "ue"), ('å', "aa")];
 
 /// Finds every text that contains what was typed. It also finds a name whatever its order, blanks, marks and script.
 #[derive(Clone, Debug, Default)]
@@ -53,12 +58,13 @@ impl Search {
 
     /// An empty search finds everything.
     pub fn finds(&self, text: &str) -> bool {
-        self.typed.is_empty() || folded(text).contains(&self.typed) || self.has_words(text, true)
+        self.typed.is_empty() || convert_by_line(text, folded).contains(&self.typed) || self.has_words(text, true)
     }
 
     /// As [`Self::finds`], with each word in any of the texts.
     pub fn finds_in<T: AsRef<str>>(&self, texts: impl IntoIterator<Item = T>) -> bool {
-        self.typed.is_empty() || self.finds(&texts.into_iter().fold(String::new(), |all, text| all + text.as_ref() + "\n"))
+        self.typed.is_empty()
+            || self.finds(&texts.into_iter().fold(String::with_capacity(TEXTS_LEN_USUAL), |all, text| all + text.as_ref() + "\n"))
     }
 
     /// Whether each word begins a word of the name. For people who must not browse the list.
@@ -70,7 +76,7 @@ impl Search {
         let text = Readings::of(text);
         let is_in = |reading: &String, word: &String| {
             let is_long = || word.chars().count() >= INNER_LEN_MIN && !word.contains(|letter: char| letter.is_ascii_digit());
-            begins_a_word(reading, word) || (may_be_inside && reading.contains(word.as_str()) && is_long())
+            begins_a_word(reading, word) || (may_be_inside && is_long() && reading.contains(word.as_str()))
         };
         // Two transliterations are never compared: whoever types 李丽 does not mean 李力. One letter of one says nothing.
         let is_found = |word: &Readings| {
@@ -117,14 +123,23 @@ impl Readings {
     }
 
     fn of(text: &str) -> Self {
-        let text = fold(text);
         if text.is_ascii() {
-            return Self { own: vec![text.replace(is_separator, " ")], transliterated: Vec::new() };
+            let mut reading = String::with_capacity(text.len());
+            let letters = text.bytes().map(char::from).filter(|letter| !is_ignored(*letter));
+            reading.extend(letters.map(|letter| if letter.is_ascii_alphanumeric() { letter.to_ascii_lowercase() } else { ' ' }));
+            return Self { own: vec![reading], transliterated: Vec::new() };
         }
-        let spelled_out = [('ä', "ae"), ('ö', "oe"), ('ø', "oe"), ('ü', "ue"), ('å', "aa")];
-        let spelled_out = spelled_out.into_iter().fold(text.clone(), |text, (letter, letters)| text.replace(letter, letters));
-        let mut own = vec![without_marks(&text), without_marks(&spelled_out)];
-        own.dedup();
+        let text = convert_by_line(text, fold);
+        let mut own = vec![without_marks(&text)];
+        let mut spelled_out = Cow::from(&text);
+        for (letter, letters) in SPELLED_OUT {
+            if spelled_out.contains(letter) {
+                spelled_out = spelled_out.replace(letter, letters).into();
+            }
+        }
+        if let Cow::Owned(spelled_out) = spelled_out {
+            own.push(without_marks(&spelled_out));
+        }
         let in_latin = |text: &String| {
             let mut latin = any_ascii::any_ascii(text).to_ascii_lowercase();
             latin.retain(|letter| letter == ' ' || letter.is_ascii_alphanumeric());
@@ -137,12 +152,19 @@ impl Readings {
     }
 }
 
+/// Equal to `convert(text)`. An id or an address is not normalised only because the name on the next line has to be.
+fn convert_by_line(text: &str, convert: fn(&str) -> String) -> String {
+    if text.is_ascii() { convert(text) } else { text.split_inclusive('\n').map(convert).collect() }
+}
+
 /// Also makes letters equal that people type for each other.
 fn without_marks(text: &str) -> String {
     let nfd = DecomposingNormalizerBorrowed::new_nfd();
     let mut plain = String::with_capacity(text.len());
     for letter in text.chars() {
-        if is_separator(letter) {
+        if letter.is_ascii_alphanumeric() {
+            plain.push(letter);
+        } else if is_separator(letter) {
             plain.push(' ');
         } else if is_written_without_blanks(letter) {
             plain.extend([' ', hiragana(letter)]);
@@ -177,4 +199,28 @@ fn begins_a_word(reading: &str, word: &str) -> bool {
         let mut letters = reading[at..].chars().filter(|letter| *letter != ' ');
         word.chars().all(|letter| letters.next() == Some(letter))
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+    use proptest::test_runner::{Config, RngSeed};
+
+    /// Lines of ASCII, and lines with letters whose case or composition depends on their neighbours.
+    const LINES: &str = "([\\x00-\\x7f]{0,8}\n?|[a-cI '.ÄäöØüåßİıΣςΑИя李カＡ’\u{301}\u{307}\u{308}\u{ad}\u{a0}]{0,6}\n?){0,4}";
+
+    proptest! {
+        #![proptest_config(Config { cases: 5_000, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() })]
+
+        #[test]
+        fn the_shortcuts_for_ascii_change_no_reading(text in LINES) {
+            prop_assert_eq!(convert_by_line(&text, folded), folded(&text));
+            let whole = fold(&text);
+            let spelled_out = SPELLED_OUT.into_iter().fold(whole.clone(), |text, (letter, letters)| text.replace(letter, letters));
+            let mut plain = vec![without_marks(&whole), without_marks(&spelled_out)];
+            plain.dedup();
+            prop_assert_eq!(Readings::of(&text).own, plain);
+        }
+    }
 }
