@@ -318,7 +318,7 @@ do:
             isDeleted: ($context.isDeleted == true or $input.ended and .needsDecision and ($context.endsLater | not)
               and if $input.step == "cancelled" then $context.other.reference == $context.other.visit else .phase != "ahead" end) }
       then: findVisit
-  # A visitor who is signed out before a postponed meeting may come again.
+  # A visitor who is checked out before a postponed meeting may come again.
   - noteEnd:
       set:
         outcome: ${ if .state == "gone" then "completed" else .state end }

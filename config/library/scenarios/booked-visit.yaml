@@ -268,7 +268,7 @@ when:
 expect:
   workItems: [ { to: 'role:reception', kind: task } ]
 ---
-scenario: 'The meeting is postponed by an hour, and the visitor is signed out: reception is asked'
+scenario: 'The meeting is postponed by an hour, and the visitor is checked out: reception is asked'
 given:
   resources: [ ../flows/booked-visit.yaml, ../../flows/visitor.yaml, ../../flows/invitation.yaml, ../../profiles, ../../three-buildings/devices.yaml, ../../people.yaml, ../../areas.yaml, ../../sites.yaml, ../../connectors, ../../connections.yaml ]
   site: hq

@@ -8,12 +8,11 @@ use crate::doors::{blocks, restrictions};
 use crate::state::State;
 use crate::state::block::Block;
 use crate::state::journey::Journey;
-use crate::state::retention::DAY_MS;
 use crate::state::visit::Visit;
 use spalla_shared::field::FieldType;
 use spalla_shared::id::{DeviceId, PersonId};
 use spalla_shared::resource::KindOfVisit;
-use spalla_shared::time::Timestamp;
+use spalla_shared::time::{DAY_MS, Timestamp};
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 
@@ -43,7 +42,7 @@ impl Obstacle {
     fn message(self) -> &'static str {
         match self {
             Self::Closed => "there are no visiting hours during this visit; choose another time",
-            Self::Full => "as many visitors are there as this kind of visit allows; one of them has to sign out first",
+            Self::Full => "as many visitors are there as this kind of visit allows; one of them has to check out first",
             Self::Papers => "a paper that this kind of visit needs is missing or has expired; enter it in its register first",
         }
     }

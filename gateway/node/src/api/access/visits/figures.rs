@@ -43,7 +43,7 @@ async fn show(app: App, principal: Principal, ShowVisitFigures { query }: ShowVi
     Ok(Read { data: count.finish(stages.into(), Vec::new()), freshness: app.group.state_freshness() })
 }
 
-/// `None`: the visitor has not come. A visit that nobody has signed out counts as broken off, because its length is unknown.
+/// `None`: the visitor has not come. A visit that nobody has checked out counts as broken off, because its length is unknown.
 fn as_entry(mesh: &State, visit: &Visit) -> Option<RegisterEntry> {
     let arrived_at = visit.arrived_at?;
     let journey = visit.journey.as_deref();
