@@ -4,7 +4,7 @@
 use crate::PROGRAM;
 use crate::pages::Browser;
 use serde_json::json;
-use spalla_engine::state::retention::DAY_MS;
+use spalla_shared::time::DAY_MS;
 use spalla_tests::chaos::machine::Machine;
 use spalla_tests::entrance::{Entrance, card_holder, declare_entrances};
 use spalla_tests::mesh::json_output;

@@ -9,14 +9,13 @@ use spalla_consensus::offline_recovery::{edit_snapshot, restore_snapshot};
 use spalla_consensus::parts::SnapshotStore;
 use spalla_engine::State;
 use spalla_engine::state::journey::{Step, StepKind, Visitor};
-use spalla_engine::state::retention::DAY_MS;
 use spalla_engine::state::visit::{Visit, VisitState};
 use spalla_engine::visits::entry::code_from;
 use spalla_shared::id::{Actor, GroupId, InstanceId};
 use spalla_shared::names::name_key;
-use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::HOUR_MS;
+use spalla_shared::time::{DAY_MS, Timestamp};
 
-const HOUR_MS: i64 = 60 * 60 * 1000;
 const HOSTS: u64 = 5_000;
 const FIRST_NAMES: [&str; 8] = ["Amara", "Jürgen", "Mei", "Oleksandr", "Priya", "Siobhán", "Tom", "Yusuf"];
 const BUILDING: &str = "

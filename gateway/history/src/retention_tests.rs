@@ -9,9 +9,8 @@ use crate::tests::{mesh, records};
 use spalla_engine::record::RecordBody;
 use spalla_shared::id::InstanceId;
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::DAY_MS;
 use std::sync::atomic::{AtomicU64, Ordering};
-
-const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 
 /// Keeps traces for 10 days, instances for 20 and the audit trail for 30.
 fn retention() -> Retention {

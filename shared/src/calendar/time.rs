@@ -3,6 +3,18 @@
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
+pub const MINUTE_MS: u64 = 60_000;
+pub const HOUR_MS: u64 = 60 * MINUTE_MS;
+/// 24 hours. In a time zone, a day on which the clocks change is shorter or longer.
+pub const DAY_MS: u64 = 24 * HOUR_MS;
+
+/// The same lengths, for arithmetic on instants and wall times.
+pub mod signed {
+    pub const MINUTE_MS: i64 = super::MINUTE_MS.cast_signed();
+    pub const HOUR_MS: i64 = super::HOUR_MS.cast_signed();
+    pub const DAY_MS: i64 = super::DAY_MS.cast_signed();
+}
+
 /// Milliseconds since 1970-01-01T00:00:00Z. Never decreases within a log: `apply` clamps it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]

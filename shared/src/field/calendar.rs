@@ -4,6 +4,7 @@ use super::spelling::line;
 use super::{Locale, Reason};
 use crate::moment::{Moment, MomentReader, Unreadable};
 use crate::time::Timestamp;
+use crate::time::signed::DAY_MS;
 use crate::time_zone::WallTime;
 use crate::value::Value;
 use jiff::civil::{Date, Time};
@@ -11,7 +12,6 @@ use jiff::tz::{Offset, TimeZone};
 
 /// An earlier year is a typing error, such as `31.12.202`.
 const YEAR_MIN: i16 = 1900;
-const DAY_MS: i64 = 86_400_000;
 const PERIOD_SEPARATORS: [&str; 4] = [" - ", " to ", " until ", " bis "];
 
 enum Written {

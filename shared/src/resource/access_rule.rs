@@ -3,6 +3,7 @@
 use super::{Declaration, Person};
 use crate::flow::Diagnostic;
 use crate::id::{AreaName, DeviceId, PersonId};
+use crate::time::signed::DAY_MS;
 use crate::time_zone::WallTime;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -73,8 +74,6 @@ impl AttributeFilter {
         self.0.iter().map(|(name, values)| format!("{name}: {}", values.iter().map(AsRef::as_ref).collect::<Vec<&str>>().join(" / ")))
     }
 }
-
-const DAY_MS: i64 = 86_400_000;
 
 impl Declaration for AccessRule {
     fn schema() -> String {

@@ -4,7 +4,7 @@ use super::Declaration;
 use crate::flow::Diagnostic;
 use crate::id::{DeviceId, RoleName, SiteId};
 use crate::outside_text::{Edit, Texts, unmark};
-use crate::time::parse_duration_ms;
+use crate::time::{MINUTE_MS, parse_duration_ms};
 use crate::value::Value;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -12,7 +12,6 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
-const MINUTE_MS: u64 = 60_000;
 const DURATION_MAX_MS: u64 = 7 * 24 * 60 * MINUTE_MS;
 /// Long enough for devices to report again after a restart of their gateway.
 const SILENT_AFTER_DEFAULT_MS: u64 = 15 * MINUTE_MS;

@@ -5,14 +5,12 @@ use super::holiday_calendar::HolidayCalendar;
 use super::schedule::{Day, MINUTES_PER_DAY, TimeOfDay};
 use crate::flow::Diagnostic;
 use crate::id::PersonId;
+use crate::time::signed::{DAY_MS, MINUTE_MS};
 use crate::time_zone::WallTime;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
-
-const MINUTE_MS: i64 = 60_000;
-const DAY_MS: i64 = MINUTES_PER_DAY * MINUTE_MS;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]

@@ -4,6 +4,7 @@
 use super::releases;
 use crate::PROGRAM;
 use serde_json::json;
+use spalla_shared::time::DAY_MS;
 use spalla_tests::baseline::building::{Building, call_webhook, post};
 use spalla_tests::baseline::installation::Installation;
 use spalla_tests::baseline::populate::HOST;
@@ -13,7 +14,6 @@ use spalla_tests::{Api, until};
 use std::path::Path;
 
 const SECOND_MS: u64 = 1_000;
-const DAY_MS: u64 = 86_400_000;
 
 /// A copy of the baseline, `pause_ms` after the release has stopped.
 fn open(baseline: &Path, pause_ms: u64) -> (Installation, Recording) {

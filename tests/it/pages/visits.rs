@@ -7,11 +7,11 @@ use futures::StreamExt;
 use serde_json::{Value, json};
 use spalla_broker::client::Version;
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::HOUR_MS;
 use spalla_tests::{Api, Device, Mesh, until};
 
 /// More than the longest page of any list.
 const OTHERS: usize = 1_010;
-const HOUR_MS: i64 = 3_600_000;
 
 const RESOURCES: &str = "
 { kind: site, name: hq, title: Headquarters, time_zone: UTC }

@@ -11,6 +11,7 @@ use crate::stats::LatencySummary;
 use serde_json::{Value, json};
 use spalla_api::segment;
 use spalla_service::cookies::SESSION_COOKIE;
+use spalla_shared::time::HOUR_MS;
 use std::time::Instant;
 
 const GOAL_MS: f64 = 100.0;
@@ -68,7 +69,6 @@ fn describe_person(number: usize) -> Value {
 }
 
 async fn add_visits_and_entries(api: &Api) {
-    const HOUR_MS: u64 = 3_600_000;
     let now = spalla_broker::clock::wall_now();
     for number in 0..OPEN {
         let person = Company::person_id(number);

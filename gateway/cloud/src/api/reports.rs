@@ -3,12 +3,13 @@
 use super::period::Period;
 use super::{App, Routes, Session};
 use crate::endpoints::reports::{Grouping, Report, ReportLine, ReportQuery, ShowReport};
-use crate::store::{HOUR_MS, Usage};
+use crate::store::Usage;
 use axum::http::header;
 use jiff::Timestamp;
 use jiff::civil::Date;
 use spalla_api::content::Raw;
 use spalla_api::{ApiError, Data};
+use spalla_shared::time::signed::HOUR_MS;
 use spalla_systems::table_export::{Format, push_csv, workbook};
 use std::collections::BTreeMap;
 

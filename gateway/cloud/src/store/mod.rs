@@ -29,7 +29,7 @@ pub use lockdowns::{Lockdown, LockedBuilding, NewLockdown};
 pub use open_alarms::{OpenAlarms, ShownAlarm};
 pub use read::{EventFilter, EventPage, EventPeriod, StoredEvent, Totals};
 pub use silences::{BUILDING_SILENT, MESH_SILENT};
-pub use usage::{BuildingUsage, HOUR_MS, Usage};
+pub use usage::{BuildingUsage, Usage};
 
 pub(crate) use requests::RoutedMessage;
 pub(crate) use rollouts::{Comparison, Documents};

@@ -3,7 +3,7 @@
 use super::accounts::Role;
 use super::silences::BUILDING_SILENT;
 use super::sql::{Access, Connection};
-use super::usage::{self, HOUR_MS, Usage};
+use super::usage::{self, Usage};
 use super::value::{Result, Row, Value, values};
 use super::{Store, VISIBLE};
 use crate::fleet::{BuildingRow, Fleet, Flows, GatewayRow, Mesh};
@@ -13,6 +13,7 @@ use spalla_broker::clock::wall_now;
 use spalla_service::uplink::event_sequence::{Counts, EventSequence};
 use spalla_shared::names::{RecordText, Search};
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::HOUR_MS;
 use std::collections::HashMap;
 
 /// Events that one search examines. Older ones are found with the next page.

@@ -17,6 +17,7 @@ use spalla_shared::cloud_messages::{NodeState, SiteSummary};
 use spalla_shared::event::OwnEvent;
 use spalla_shared::id::NodeId;
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::HOUR_MS;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 /// Sees all organisations.

@@ -6,9 +6,9 @@ use super::{Store, VISIBLE};
 use serde::Serialize;
 use spalla_api::records::figures::Figure;
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::HOUR_MS;
 use std::collections::BTreeMap;
 
-pub const HOUR_MS: i64 = 3_600_000;
 /// How long the counts are kept.
 const HOURS_KEPT: i64 = 5 * 366 * 24;
 /// Most rows of one statement.

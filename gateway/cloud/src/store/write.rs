@@ -2,7 +2,7 @@
 //! with PostgreSQL the way to the server and back takes longer than a row.
 
 use super::sql::{Access, Connection};
-use super::usage::{self, HOUR_MS, Hours, Usage};
+use super::usage::{self, Hours, Usage};
 use super::value::{Result, Value, values};
 use super::{Position, alarms, silences};
 use crate::ingest::happening::{Happening, Origin};
@@ -16,6 +16,7 @@ use spalla_shared::audit::AuditAction;
 use spalla_shared::cloud_messages::{NodeState, SiteSummary};
 use spalla_shared::id::NodeId;
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::HOUR_MS;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 /// Sites of one mesh, and gateways of one site: far more than the gateways allow.

@@ -1,8 +1,8 @@
 //! How many days of each kind of history fit into its limit and onto the disk, at the rate at which this gateway has stored it.
 
 use crate::disk::DiskSpace;
-use crate::pruning::retention::{DAY_MS, Kind, Retention, Stored, reserve};
-use spalla_shared::time::Timestamp;
+use crate::pruning::retention::{Kind, Retention, Stored, reserve};
+use spalla_shared::time::{DAY_MS, Timestamp};
 
 /// `stored` and the result are in the order of [`Kind::ALL`]. `None`: nothing of that kind is stored. The free space of `disk` includes the
 /// unused part of the file.

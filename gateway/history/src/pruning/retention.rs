@@ -2,9 +2,8 @@
 
 use crate::disk::DiskSpace;
 use serde::{Deserialize, Serialize};
-use spalla_shared::time::Timestamp;
+use spalla_shared::time::{DAY_MS, Timestamp};
 
-pub const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 const MB: u64 = 1_000_000;
 
 /// Free disk space below which history is deleted before its time: a twentieth of the disk, but not more than this.

@@ -7,12 +7,12 @@ use crate::disk::{DiskSpace, disk_space};
 use crate::pruning::capacity::days_that_fit;
 use crate::pruning::deleted::{self, Checkpoint};
 use crate::pruning::prune;
-use crate::pruning::retention::{DAY_MS, Kind, Retention};
+use crate::pruning::retention::{Kind, Retention};
 use crate::{HistoryError, Reader};
 use rusqlite::Connection;
 use serde::Serialize;
 use spalla_shared::id::GroupId;
-use spalla_shared::time::Timestamp;
+use spalla_shared::time::{DAY_MS, Timestamp};
 use std::path::Path;
 
 /// Sizes are in bytes.

@@ -10,11 +10,11 @@ use spalla_engine::state::monitor::DaySeal;
 use spalla_history::readings::{MINUTES_PER_DAY, SealedDay, StoredChunk, TailRow, day_text, to_thousandths};
 use spalla_shared::id::{NodeId, SiteId};
 use spalla_shared::resource::monitor::Series;
+use spalla_shared::time::signed::MINUTE_MS;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-const MINUTE_MS: i64 = 60_000;
 /// Copies are fetched this long after the end of each minute, when all gateways have written it.
 const COPY_DELAY_MS: i64 = 5_000;
 const COPY_TIMEOUT: Duration = Duration::from_secs(10);

@@ -14,6 +14,7 @@ use spalla_consensus::{GroupRef, Leadership};
 use spalla_service::uplink::wire::Encoding;
 use spalla_shared::cloud_messages::{Aggregate, EventAck, OutboxClass, SensorWindow, SiteSummary};
 use spalla_shared::id::{GroupId, NodeId, SiteId};
+use spalla_shared::time::signed::HOUR_MS;
 use spalla_shared::topic::CloudTopic;
 use spalla_shared::value::Value;
 use std::collections::BTreeMap;
@@ -196,7 +197,6 @@ async fn the_lease_moves_to_a_gateway_that_reaches_the_cloud_and_returns_to_the_
 
 #[tokio::test]
 async fn each_applied_entry_shows_how_far_the_clock_of_a_gateway_is_ahead() {
-    const HOUR_MS: i64 = 3_600_000;
     let log = Log::new();
     log.state.write().clock = Timestamp(now().millis() - HOUR_MS);
     let cloud = Cloud::new(|_| Fault::None);

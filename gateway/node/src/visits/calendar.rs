@@ -7,10 +7,9 @@ use icalendar::{Calendar, Component, Event, EventLike, Property};
 use spalla_api::access::visits::guests::BuildingView;
 use spalla_engine::state::visit::Visit;
 use spalla_shared::id::InstanceId;
-use spalla_shared::time::Timestamp;
+use spalla_shared::time::{DAY_MS, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 
-const DAY_MS: u64 = 86_400_000;
 /// From that of 1 January 1970.
 const WEEKDAYS: [&str; 7] = ["TH", "FR", "SA", "SU", "MO", "TU", "WE"];
 

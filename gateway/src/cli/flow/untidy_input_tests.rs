@@ -17,6 +17,7 @@ use spalla_shared::flow::catalog;
 use spalla_shared::problem::Problem;
 use spalla_shared::recipient;
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::DAY_MS;
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -27,7 +28,6 @@ const FOR_EMERGENCIES: [&str; 7] =
 const QUESTIONS_EXPIRE: [&str; 3] = ["booked-visit", "parking", "visitor"];
 /// Long enough for the retries of a call.
 const SETTLING_MS: u64 = 10 * 60_000;
-const DAY_MS: i64 = 86_400_000;
 /// Longer than any due time in the library.
 const SILENCE_MS: u64 = 15 * 86_400_000;
 

@@ -16,10 +16,10 @@ use spalla_api::devices::monitors::{ExportMonitorReadings, ListMonitors, Monitor
 use spalla_api::resources::library::ShowLibraryItem;
 use spalla_api::{ErrorCode, PageQuery, Time};
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::DAY_MS;
 
 /// Those that need somebody come first.
 const STATES: [&str; 7] = ["raised", "silent", "out-of-reach", "unknown", "pending", "fine", "paused"];
-const DAY_MS: i64 = 24 * 60 * 60 * 1000;
 
 pub fn routes() -> Router<Ui> {
     Router::new()

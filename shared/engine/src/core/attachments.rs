@@ -9,12 +9,11 @@
 use super::context::ApplyContext;
 use crate::state::State;
 use crate::state::attachments::{Case, KeptFile};
-use crate::state::retention::DAY_MS;
 use spalla_shared::erasure::Erasure;
 use spalla_shared::field::Attachment;
 use spalla_shared::id::{InstanceId, PersonId, SiteId, WorkItemId};
 use spalla_shared::resource::FileId;
-use spalla_shared::time::Timestamp;
+use spalla_shared::time::{DAY_MS, Timestamp};
 use spalla_shared::value::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -9,11 +9,10 @@ use crate::state::State;
 use spalla_shared::id::SiteId;
 use spalla_shared::resource::{Day, HolidayCalendar, MINUTES_PER_DAY, Period, Schedule};
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::{DAY_MS, MINUTE_MS};
 use spalla_shared::time_zone::WallTime;
 use std::ops::Range;
 
-const MINUTE_MS: i64 = 60_000;
-const DAY_MS: i64 = MINUTES_PER_DAY * MINUTE_MS;
 /// How far [`next_change`] looks. A week repeats, but a clock change can skip hours once.
 const DAYS_AHEAD: u64 = 16;
 /// The same in a building with a holiday calendar: more than from one 29 February to the next.

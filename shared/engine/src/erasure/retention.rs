@@ -13,12 +13,11 @@ use crate::erasure;
 use crate::people::credentials;
 use crate::state::State;
 use crate::state::changes::Topic;
-use crate::state::retention::DAY_MS;
 use crate::visits;
 use spalla_shared::audit::AuditAction;
 use spalla_shared::erasure::{Erasure, forms_of_id};
 use spalla_shared::id::Actor;
-use spalla_shared::time::Timestamp;
+use spalla_shared::time::{DAY_MS, Timestamp};
 use spalla_shared::value::Value;
 
 const SWEEP_INTERVAL_MS: u64 = 60 * 60 * 1000;

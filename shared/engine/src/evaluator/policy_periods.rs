@@ -9,12 +9,10 @@ use spalla_shared::id::{DeviceId, PersonId, RoleName};
 use spalla_shared::resource::policy::PolicyMode;
 use spalla_shared::resource::{AccessRule, Person, Policy};
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::{DAY_MS, MINUTE_MS};
 use spalla_shared::time_zone::WallTime;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-
-const MINUTE_MS: i64 = 60_000;
-const DAY_MS: i64 = 24 * 60 * MINUTE_MS;
 
 /// What the policies of a state can tell about a person.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]

@@ -17,11 +17,9 @@ use crate::{Entry, State};
 use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{Actor, DeviceId, NodeId};
 use spalla_shared::resource::{self, BadgeKind, Resource, ResourceKey, ResourceKind};
-use spalla_shared::time::Timestamp;
+use spalla_shared::time::{DAY_MS, HOUR_MS, Timestamp};
 use std::collections::BTreeSet;
 
-const HOUR_MS: u64 = 3_600_000;
-const DAY_MS: u64 = 24 * HOUR_MS;
 const DOORS: [&str; 2] = ["ward", "pharmacy"];
 const CARDS: [(&str, &str); 5] = [("nina", "20001"), ("nina", "20009"), ("paul", "20002"), ("tom", "20003"), ("cem", "20004")];
 

@@ -6,13 +6,13 @@ use crate::core::work_items;
 use crate::state::{State, Timer, TimerKind};
 use spalla_shared::resource::Person;
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::DAY_MS;
 use spalla_shared::time_zone::WallTime;
 use spalla_shared::value::Value;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 const DAYS_BEFORE: [i64; 2] = [30, 7];
-const DAY_MS: i64 = 86_400_000;
 /// People whom a task names. A whole ward can have had its briefing on one day.
 const NAMED_MAX: usize = 20;
 

@@ -4,10 +4,9 @@ use crate::state::State;
 use crate::state::block::Revoked;
 use crate::state::pending_change::Change;
 use crate::state::provenance::{self, Source};
-use crate::state::retention::DAY_MS;
 use spalla_shared::id::PersonId;
 use spalla_shared::resource::Resource;
-use spalla_shared::time::Timestamp;
+use spalla_shared::time::{DAY_MS, Timestamp};
 use std::sync::Arc;
 
 /// Why a leaver is kept although they could be deleted by hand.

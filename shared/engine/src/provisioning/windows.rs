@@ -12,13 +12,12 @@ use spalla_shared::id::{DeviceId, SiteId};
 use spalla_shared::resource::policy::PolicyMode;
 use spalla_shared::resource::{AccessRule, Person};
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::{DAY_MS, MINUTE_MS};
 use spalla_shared::time_zone::{TimeZoneRules, WallTime};
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 
-const MINUTE_MS: i64 = 60_000;
-const DAY_MS: i64 = 24 * 60 * MINUTE_MS;
 /// No record is valid for longer, so that access ends even if Spalla never returns.
 pub(super) const HORIZON_MS: u64 = 60 * DAY_MS.unsigned_abs();
 /// The search for the next window ends after more than a week. A later one is found as time passes.

@@ -10,11 +10,11 @@ use crate::record::{InstanceStatus, RecordBody};
 use crate::state::State;
 use crate::state::pool::Period;
 use crate::state::register::{ChangedValue, EntryChange, RegisterEntry};
-use crate::state::retention::DAY_MS;
 use spalla_shared::audit::AuditAction;
 use spalla_shared::flow::plan::Plan;
 use spalla_shared::id::{Actor, InstanceId, SiteId};
 use spalla_shared::resource::{ENTRIES_KEPT_DAYS_DEFAULT, Register};
+use spalla_shared::time::DAY_MS;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 

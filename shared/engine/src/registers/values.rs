@@ -9,6 +9,7 @@ use spalla_shared::field::{Field, FieldType, Locale};
 use spalla_shared::id::SiteId;
 use spalla_shared::resource::Register;
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::DAY_MS;
 use spalla_shared::time_zone::{TimeZoneRules, WallTime};
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -16,7 +17,6 @@ use std::sync::Arc;
 /// Bytes of all values of an entry.
 const VALUES_SIZE_MAX: usize = 32 * 1024;
 const LABEL_LEN_MAX: usize = 100;
-const DAY_MS: i64 = 86_400_000;
 
 pub(super) fn zone_of(state: &State, site: Option<&SiteId>) -> AppliedTimeZone {
     site.map_or_else(|| local_time::of_flow(state, None), |site| local_time::of_site(state, site))

@@ -3,9 +3,7 @@ use crate::command::{Accepted, Command, OperatorAction};
 use crate::state::changes::Topic;
 use crate::state::visit::{Visit, VisitState};
 use spalla_shared::id::InstanceId;
-use spalla_shared::time::Timestamp;
-
-const DAY_MS: u64 = 24 * 60 * 60 * 1000;
+use spalla_shared::time::{DAY_MS, Timestamp};
 
 const JOURNEY: &str = r#"
 do:

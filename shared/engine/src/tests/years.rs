@@ -8,12 +8,11 @@ use crate::erasure::{self, ERASURES_MAX};
 use crate::state::State;
 use crate::state::block::{Block, BlockTarget};
 use crate::state::presence::LastSeen;
-use crate::state::retention::DAY_MS;
 use spalla_shared::erasure::Erasure;
 use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::resource::Person;
 use spalla_shared::semantics::GOVERNANCE;
-use spalla_shared::time::Timestamp;
+use spalla_shared::time::{DAY_MS, Timestamp};
 
 fn group(id: &str) -> State {
     let mut state = State::new(GroupId::new(id));

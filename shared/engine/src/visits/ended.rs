@@ -11,10 +11,9 @@ use crate::core::context::ApplyContext;
 use crate::record::RecordBody;
 use crate::state::State;
 use crate::state::ended_visits::{BATCH_LEN_MAX, Batch, Stub};
-use crate::state::retention::DAY_MS;
 use crate::state::visit::Visit;
 use spalla_shared::id::{InstanceId, derived_u64};
-use spalla_shared::time::Timestamp;
+use spalla_shared::time::{DAY_MS, Timestamp};
 
 /// A stub can outlast the retention period by this long, so that one sweep removes many.
 const OVERDUE_MAX_MS: u64 = 60 * 60 * 1000;

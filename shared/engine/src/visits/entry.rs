@@ -11,12 +11,11 @@ use crate::core::context::ApplyContext;
 use crate::state::State;
 use crate::state::journey::{Journey, Proof, Step, StepKind, Terms, VisitAction, VisitKind};
 use crate::state::provenance::has_left;
-use crate::state::retention::DAY_MS;
 use crate::state::visit::{Booking, Visit};
 use sha2::{Digest, Sha256};
 use spalla_shared::id::{Actor, InstanceId};
 use spalla_shared::names::name_key;
-use spalla_shared::time::Timestamp;
+use spalla_shared::time::{DAY_MS, Timestamp};
 
 /// Visits of one invitation: every working day of a year.
 pub const SERIES_LEN_MAX: usize = 270;

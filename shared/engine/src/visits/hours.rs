@@ -5,10 +5,10 @@ use crate::state::State;
 use crate::state::journey::{Journey, Terms};
 use crate::state::visit::Visit;
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::DAY_MS;
 use spalla_shared::time_zone::{TimeZoneRules, WallTime};
 use std::sync::Arc;
 
-const DAY_MS: i64 = 24 * 60 * 60 * 1000;
 const SOON_MS: u64 = 2 * 60 * 60 * 1000;
 /// Longest visit. Whoever comes for longer needs a card.
 pub const DAYS_MAX: u64 = 366;

@@ -21,7 +21,7 @@ use spalla_shared::audit::{AuditAction, VisitStepData};
 use spalla_shared::event::OwnEvent;
 use spalla_shared::id::{Actor, CredentialId, GroupId, InstanceId};
 use spalla_shared::problem::Problem;
-use spalla_shared::time::Timestamp;
+use spalla_shared::time::{DAY_MS, Timestamp};
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -31,7 +31,6 @@ pub const VISITS_MAX: usize = 200_000;
 const VISITS_MAX_AT_FIRST: usize = 50_000;
 /// When the register is full, up to this many visits that have ended are removed together.
 const EVICTED_LEN: usize = 1_000;
-const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 /// How long a group keeps a visit that has ended. The mesh group then keeps a stub, as long as the organisation has set.
 pub(super) const KEPT_MS: u64 = 7 * DAY_MS;
 /// Steps of one visit. Past the limit the oldest passage or message makes room; the audit trail keeps it.

@@ -6,13 +6,10 @@ use super::template::{Slot, Template};
 use spalla_engine::Record;
 use spalla_engine::record::{RecordBody, TaskRecord};
 use spalla_engine::state::audit::AuditChain;
-use spalla_engine::state::retention::DAY_MS;
 use spalla_shared::id::{Actor, InstanceId};
-use spalla_shared::time::Timestamp;
+use spalla_shared::time::{DAY_MS, HOUR_MS, MINUTE_MS, Timestamp};
 use spalla_shared::value::Value;
 
-const MINUTE_MS: u64 = 60_000;
-const HOUR_MS: u64 = 60 * MINUTE_MS;
 /// As many as a large building has. Everybody uses any of them, which compresses worse than habits do.
 const DOORS: usize = 1_200;
 const ENTRANCES: usize = 4;

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use spalla_broker::rpc::{self, Request, RpcError, Service};
 use spalla_consensus::{GroupRef, Mesh};
 use spalla_shared::id::{NodeId, SiteId};
+use spalla_shared::time::signed::DAY_MS;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -27,7 +28,6 @@ const INTERVAL_MAX: Duration = Duration::from_secs(3 * 60);
 const PEERS_IN_ROUND: usize = 4;
 /// Bytes of JSON after which a response ends.
 const PAGE_SIZE: usize = 256 * 1024;
-const DAY_MS: i64 = 86_400_000;
 
 /// For each day in UTC: the number of entries that were closed on it, and the sum of their times of day.
 type Digests = BTreeMap<i64, (i64, i64)>;

@@ -8,10 +8,9 @@ use rusqlite::{Connection, OptionalExtension, params};
 use spalla_engine::State;
 use spalla_engine::registers::personal_data;
 use spalla_engine::state::register::{DeclaredRegisters, RegisterEntry};
-use spalla_engine::state::retention::DAY_MS;
 use spalla_shared::erasure::{Erasure, NameFilter};
 use spalla_shared::resource::ENTRIES_KEPT_DAYS_DEFAULT;
-use spalla_shared::time::Timestamp;
+use spalla_shared::time::{DAY_MS, Timestamp};
 use std::sync::Arc;
 
 /// Rows that the writer changes in one step.

@@ -1,11 +1,11 @@
 use super::*;
 use spalla_consensus::RecordSink;
 use spalla_engine::state::journey::{Journey, Step, StepKind, Visitor};
-use spalla_engine::state::retention::DAY_MS;
 use spalla_engine::state::visit::VisitState;
 use spalla_engine::{Command, apply};
 use spalla_shared::id::{Actor, GroupId};
 use spalla_shared::semantics::VERSION;
+use spalla_shared::time::DAY_MS;
 use tempfile::TempDir;
 
 const START: Timestamp = Timestamp(1_795_424_400_000);

@@ -10,13 +10,13 @@ use spalla_engine::state::pending_change::Change;
 use spalla_shared::id::PersonId;
 use spalla_shared::resource::{Person, Variant};
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::DAY_MS;
 use spalla_shared::time_zone::TimeZoneRules;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// Periods that an effect lists, and doors that its sentence names.
 const LISTED_MAX: usize = 3;
-const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 
 /// The names of people as they are after a change.
 pub(in crate::api) struct Names<'a> {

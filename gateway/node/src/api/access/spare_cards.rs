@@ -13,11 +13,9 @@ use spalla_engine::doors::blocks;
 use spalla_engine::people::badges::lookup;
 use spalla_shared::id::SiteId;
 use spalla_shared::resource::{Badge, BadgeState, Person};
-use spalla_shared::time::Timestamp;
+use spalla_shared::time::{HOUR_MS, Timestamp};
 use spalla_shared::verb::Verb;
 use std::sync::Arc;
-
-const HOUR_MS: u64 = 60 * 60 * 1000;
 
 pub fn routes() -> Routes {
     Routes::default().serve(list).serve(add).serve(lend).serve(take_back)

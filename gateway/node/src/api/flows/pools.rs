@@ -20,13 +20,13 @@ use spalla_engine::state::pool::{Lease, Period, PoolState};
 use spalla_shared::id::{GroupId, InstanceId};
 use spalla_shared::resource::Pool;
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::DAY_MS;
 use spalla_shared::time_zone::WallTime;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeMap;
 
 const UNITS_DEFAULT: usize = 100;
 const QUEUE_SHOWN_MAX: usize = 100;
-const DAY_MS: i64 = 86_400_000;
 
 pub fn routes() -> Routes {
     Routes::default().serve(list).serve(show).serve(check)

@@ -11,12 +11,12 @@ use spalla_engine::state::visit::{Visit, VisitState};
 use spalla_history::{HistoryError, PassageCount, QUARTER_MS};
 use spalla_shared::id::{GroupId, SiteId};
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::HOUR_MS;
 use spalla_shared::time_zone::TimeZoneRules;
 use spalla_shared::verb::Verb;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-const HOUR_MS: i64 = 60 * 60 * 1000;
 /// The longest day, at the end of daylight saving time.
 const DAY_QUARTERS_MAX: i64 = 25 * 4;
 const LONG_WAIT_MS: u64 = 10 * 60 * 1000;

@@ -3,7 +3,7 @@
 use super::list;
 use super::rights::Seen;
 use super::rows::Rows;
-use super::selection::{self, DAY_MS, day_text, parse_day};
+use super::selection::{self, day_text, parse_day};
 use crate::api::{App, Routes};
 use crate::auth::Principal;
 use spalla_api::registers::figures::{EntryFigureQuery, EntryFigures, Figure, ShowEntryFigures};
@@ -14,6 +14,7 @@ use spalla_engine::state::register::RegisterEntry;
 use spalla_shared::field::Field;
 use spalla_shared::id::{InstanceId, SiteId};
 use spalla_shared::resource::Register;
+use spalla_shared::time::signed::DAY_MS;
 use spalla_shared::time_zone::{TimeZoneRules, WallTime};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

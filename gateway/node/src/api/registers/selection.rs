@@ -11,11 +11,11 @@ use spalla_history::EntryFilter;
 use spalla_shared::field::{Field, FieldType};
 use spalla_shared::id::{InstanceId, SiteId};
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::DAY_MS;
 use spalla_shared::time_zone::WallTime;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
-pub const DAY_MS: i64 = 86_400_000;
 const STATES: [&str; 5] = ["open", "closed", "all", "stopped", "late"];
 const SEARCH_LEN_MAX: usize = 200;
 

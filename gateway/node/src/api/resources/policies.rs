@@ -14,9 +14,9 @@ use spalla_engine::declare::policy_replay::{DeniedAction, ReplayResult};
 use spalla_shared::audit::AuditCategory;
 use spalla_shared::resource::{self, Policy, Resource};
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::DAY_MS;
 use spalla_shared::verb::Verb;
 
-const DAY_MS: i64 = 86_400_000;
 /// Time for which the list counts decisions.
 const COUNTED_DAYS: i64 = 7;
 /// Decisions in the details of a policy.

@@ -12,8 +12,7 @@ use spalla_engine::state::interlock::ContactReport;
 use spalla_engine::state::{MeshMirror, identity};
 use spalla_shared::device::CommandSpec;
 use spalla_shared::id::GroupId;
-
-const HOUR_MS: u64 = 3_600_000;
+use spalla_shared::time::HOUR_MS;
 
 struct Building {
     /// The mesh group, then the site group. Their times stand still, ahead of the clock.

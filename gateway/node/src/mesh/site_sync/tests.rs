@@ -10,10 +10,9 @@ use spalla_engine::{Command, Owner, RelayCommand, SiteCommand};
 use spalla_shared::event::Event;
 use spalla_shared::id::GroupId;
 use spalla_shared::semantics::DOORS;
+use spalla_shared::time::HOUR_MS;
 use spalla_shared::value::Value;
 use std::sync::Arc;
-
-const HOUR_MS: u64 = 3_600_000;
 
 fn mesh_and_site(is_behind: bool) -> [Arc<LocalGroup>; 2] {
     let groups = [GroupId::mesh(), GroupId::of_site(&"hq".into())].map(|id| LocalGroup::with_id(id, 1, &[]));

@@ -12,10 +12,9 @@ use spalla_engine::state::ledger::Holder;
 use spalla_engine::state::pending_change::Change;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::{self, BadgeKind};
-use spalla_shared::time::Timestamp;
+use spalla_shared::time::{DAY_MS, Timestamp};
 
 const HALF_HOUR_MS: u64 = 30 * 60_000;
-const DAY_MS: u64 = 48 * HALF_HOUR_MS;
 
 /// At each half hour the system opens exactly what is `allowed`, and would open no more later if Spalla stopped then.
 async fn follows(building: &Building, card: &str, steps: u64, allowed: impl Fn(Timestamp) -> String) {

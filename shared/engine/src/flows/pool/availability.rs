@@ -8,10 +8,10 @@ use spalla_shared::id::{GroupId, SiteId};
 use spalla_shared::problem::Problem;
 use spalla_shared::resource::{Pool, Unit};
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::MINUTE_MS;
 use spalla_shared::time_zone::WallTime;
 use spalla_shared::value::Value;
 
-const MINUTE_MS: i64 = 60_000;
 /// How far the search for the next free period looks.
 const SEARCH_MS: u64 = 366 * 24 * 60 * 60_000;
 /// The units that a search examines, over all beginnings that it tries. It runs in `apply`.

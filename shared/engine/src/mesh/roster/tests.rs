@@ -4,8 +4,7 @@ use crate::state::State;
 use crate::{Command, Entry, apply};
 use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
-
-const HOUR_MS: i64 = 3_600_000;
+use spalla_shared::time::signed::HOUR_MS;
 
 fn send(state: &mut State, at: i64, command: MemberCommand) -> Result<Accepted, String> {
     let entry = Entry { index: state.applied + 1, at: Timestamp(at), command: Command::Member(command) };

@@ -7,11 +7,10 @@ use serde::{Deserialize, Serialize};
 use spalla_shared::erasure::{Erasure, is_specific};
 use spalla_shared::id::{AreaName, InstanceId, RoleName, derived_u64};
 use spalla_shared::resource::BadgeKind;
-use spalla_shared::time::Timestamp;
+use spalla_shared::time::{DAY_MS, Timestamp};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-pub const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 /// How long after an erasure the late data of a site is searched for the person: the longest offline lease.
 pub const CUT_OFF_MAX_MS: u64 = 30 * DAY_MS;
 /// As long as [`CUT_OFF_MAX_MS`], so that the late data of a site meets few salts.

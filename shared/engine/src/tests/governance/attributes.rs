@@ -9,10 +9,7 @@ use crate::state::provenance::Source;
 use crate::state::work_item::WorkItemKind;
 use crate::tests::harness::Harness;
 use spalla_shared::semantics::VERSION;
-use spalla_shared::time::Timestamp;
-
-const HOUR_MS: u64 = 3_600_000;
-const DAY_MS: u64 = 24 * HOUR_MS;
+use spalla_shared::time::{DAY_MS, HOUR_MS, Timestamp};
 
 fn rules_of(mesh: &Harness, id: &str) -> Vec<String> {
     rules::rules_of(&mesh.state, &mesh.state.people[id]).map(|rule| rule.name.to_string()).collect()

@@ -17,7 +17,6 @@ use crate::state::identity::ApiToken;
 use crate::state::journey::{Proof, Terms, VisitAction, VisitKind};
 use crate::state::person_change::{Field, PeopleChange, PersonEdit};
 use crate::state::provenance::Source;
-use crate::state::retention::DAY_MS;
 use crate::state::visit::{Booking, Visit, Visitor};
 use crate::tests::harness::{Harness, json, named};
 use rand::RngExt;
@@ -26,12 +25,12 @@ use spalla_shared::erasure::Erasure;
 use spalla_shared::id::{Actor, GroupId, InstanceId, NodeId};
 use spalla_shared::resource::{Resource, ResourceKind};
 use spalla_shared::semantics::{GOVERNANCE, VERSION};
+use spalla_shared::time::{DAY_MS, HOUR_MS};
 use spalla_shared::unicode::Case;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
 
 const STEPS: usize = 60;
-const HOUR_MS: u64 = 60 * 60 * 1000;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 struct Human {

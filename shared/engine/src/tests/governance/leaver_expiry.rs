@@ -6,11 +6,11 @@ use crate::FeedChange;
 use crate::people::leaver_expiry::is_expired;
 use crate::state::person_change::{Field, PersonEdit};
 use crate::state::provenance::Source;
-use crate::state::retention::DAY_MS;
 use crate::tests::harness::Harness;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::ResourceKind;
 use spalla_shared::semantics::VERSION;
+use spalla_shared::time::DAY_MS;
 
 pub(super) fn mesh() -> Harness {
     let mut mesh = company(VERSION, &[]);

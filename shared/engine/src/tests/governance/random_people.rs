@@ -11,6 +11,7 @@ use rand::{RngExt, SeedableRng};
 use spalla_shared::connector::FeedRecord;
 use spalla_shared::id::Actor;
 use spalla_shared::resource::ResourceKind;
+use spalla_shared::time::DAY_MS;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -19,7 +20,6 @@ const IDS: [&str; 6] = ["e@x", "k@x", "n@x", "u1", "u2", "u3"];
 const NAMES: [&str; 6] = ["Eva Ernst", "Eva Ernst", "Ernst, Eva", "Emil Ernst", "Kai Kaiser", ""];
 const ADDRESSES: [&str; 3] = ["e@x", "k@x", "other@x"];
 const CARDS: [&str; 4] = ["6", "7", "8", "9"];
-const DAY_MS: u64 = 86_400_000;
 
 /// Its choices do not depend on the state, so equal seeds make the same requests under each version.
 pub(super) struct Sequence {

@@ -8,6 +8,7 @@ use crate::state::effect::{Effect, Outcome, Repeat, Request};
 use crate::tests::harness::{Harness, named};
 use spalla_shared::id::{GroupId, InstanceId, NodeId};
 use spalla_shared::semantics::GOVERNANCE;
+use spalla_shared::time::DAY_MS;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -35,7 +36,6 @@ schedule: { on: { one: { with: { type: test.paid } } } }
 do: [ { nextOrder: { call: bank.order, with: { name: nextOrder } } } ]
 ";
 const CALLS: [&str; 6] = ["childOrder", "childPay", "nextOrder", "order", "pay", "post"];
-const DAY_MS: u64 = 24 * 3_600_000;
 
 fn mesh(seed: &str, flows: &[(&str, &str)]) -> Harness {
     let flows: Vec<String> = flows.iter().map(|(name, fields)| named(name, fields)).collect();

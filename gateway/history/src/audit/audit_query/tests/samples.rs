@@ -6,11 +6,11 @@ use fastrand::Rng;
 use serde_json::json;
 use spalla_shared::id::GroupId;
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::MINUTE_MS;
 
 /// At about this record, the time of day is set back.
 pub const SET_BACK_SEQ: u64 = 300;
 const RECORDS: usize = 400;
-const MINUTE_MS: i64 = 60_000;
 const PEOPLE: [&str; 6] = ["anna", "ben", "annabel", "Zoë \"Z\" Müller", "user:odd", "erased-1"];
 const DOORS: [&str; 4] = ["hq/door", "hq/gate", "depot/door", "hq"];
 const SITES: [&str; 3] = ["hq", "depot", "h"];

@@ -26,13 +26,13 @@ use spalla_history::{AuditFilter, AuditRow};
 use spalla_shared::audit::AuditAction;
 use spalla_shared::id::{DeviceId, GroupId};
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::DAY_MS;
 use spalla_shared::verb::Verb;
 use std::collections::VecDeque;
 use std::ops::Range;
 use std::time::Duration;
 use tokio::sync::Semaphore;
 
-const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 const PERIOD_MS_MAX: i64 = PERIOD_DAYS_MAX.cast_signed() * DAY_MS;
 /// Changes that are listed from after the period, and from the time until its end.
 const CHANGES_MAX: usize = 1_000;

@@ -12,6 +12,7 @@ use spalla_shared::id::PersonId;
 use spalla_shared::names::name_key;
 use spalla_shared::resource::Person;
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::DAY_MS;
 use spalla_shared::time_zone::{TimeZoneRules, WallTime};
 use spalla_shared::value::Value;
 use std::sync::Arc;
@@ -27,7 +28,6 @@ const EXTENSION_WORDS: [&str; 6] = ["", "x", "ext", "extension", "dw", "durchwah
 const ZONE_LINE_LEN_MIN: usize = 30;
 /// Digits in the header of the code on a driving licence.
 const ISSUER_LEN: usize = 6;
-const DAY_MS: i64 = 24 * 60 * 60 * 1000;
 /// Longer daily hours across midnight are no night shift, but a first and a last day with other hours.
 const NIGHT_MAX_MS: i64 = 16 * 60 * 60 * 1000;
 /// A later start is a mistake in the year.

@@ -18,7 +18,7 @@ use spalla_engine::state::journey::{IdDocument, Journey, Step, StepKind};
 use spalla_engine::state::visit::Visit;
 use spalla_engine::visits::hours::{self, Hours};
 use spalla_shared::id::{Actor, InstanceId};
-use spalla_shared::time::Timestamp;
+use spalla_shared::time::{DAY_MS, Timestamp};
 use std::sync::Arc;
 
 /// The visit of `instance` for somebody who answers a question about it.
@@ -196,7 +196,6 @@ pub(super) fn steps(mesh: &State, rights: &Rights, visit: &Visit) -> Vec<VisitSt
 }
 
 const VISITOR: &str = "visitor";
-const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
 /// What a message was about, and its recipient.
 fn message(step: &Step) -> Option<(&str, &str)> {

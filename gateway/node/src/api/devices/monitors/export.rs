@@ -1,6 +1,6 @@
 //! The file for an inspector: what was measured and by which rule, gaps, excursions, the proof for each day, and every minute.
 
-use super::{MINUTE_MS, period_of, read_courses, read_excursions, read_records, require_monitor};
+use super::{period_of, read_courses, read_excursions, read_records, require_monitor};
 use crate::api::App;
 use axum::http::header;
 use spalla_api::ApiError;
@@ -12,6 +12,7 @@ use spalla_shared::audit::AuditAction;
 use spalla_shared::csv_text::push_csv;
 use spalla_shared::resource::Monitor;
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::MINUTE_MS;
 use spalla_shared::time_zone::TimeZoneRules;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;

@@ -22,12 +22,12 @@ use spalla_shared::id::{GroupId, SiteId};
 use spalla_shared::resource::Monitor;
 use spalla_shared::resource::monitor::Series;
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::MINUTE_MS;
 use spalla_shared::value::Value;
 use spalla_shared::verb::Verb;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-const MINUTE_MS: i64 = 60_000;
 /// A leap year, with the hour of a change of the clocks.
 const PERIOD_MINUTES_MAX: i64 = 366 * MINUTES_PER_DAY + 60;
 /// A minute is written, and copied from the other gateways, within this time after its end. Until then it is no gap.

@@ -7,7 +7,7 @@ use spalla_engine::state::feed::FeedState;
 use spalla_engine::{Command, State};
 use spalla_shared::connector::Connection;
 use spalla_shared::health::{Problem, ProblemKind};
-use spalla_shared::time::{Timestamp, parse_duration_ms};
+use spalla_shared::time::{DAY_MS, Timestamp, parse_duration_ms};
 use spalla_shared::verb::Verb;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,7 +20,6 @@ const UNCONFIRMED: ProblemKind = ProblemKind::warning("removals-unconfirmed", Ve
 const SECRET: ProblemKind = ProblemKind::notice("secret-expiring", Verb::Connections, PAGE);
 /// Days before the end of a secret.
 const WARNINGS: [u32; 3] = [0, 7, 30];
-const DAY_MS: u64 = 24 * 3_600_000;
 /// A feed may be overdue by two of its intervals, within these bounds.
 const OVERDUE_MIN_MS: u64 = 10 * 60_000;
 const OVERDUE_MAX_MS: u64 = 2 * 3_600_000;

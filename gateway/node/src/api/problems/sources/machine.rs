@@ -6,11 +6,10 @@ use crate::mesh::members::first_to_expire;
 use spalla_api::mesh::backup::StoredBackups;
 use spalla_broker::clock::wall_now;
 use spalla_shared::health::{Problem, ProblemKind};
-use spalla_shared::time::Timestamp;
+use spalla_shared::time::{HOUR_MS, Timestamp};
 use spalla_shared::verb::Verb;
 use std::sync::atomic::Ordering;
 
-const HOUR_MS: u64 = 3_600_000;
 /// Shorter than the 30 days before which automatic renewals usually happen.
 const CERTIFICATE_NOTICE_MS: u64 = 28 * 24 * HOUR_MS;
 /// The longest day, and an hour to make the next backup.
