@@ -8,6 +8,8 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use spalla_shared::id::SiteId;
+use spalla_shared::resource::Settings;
 use spalla_shared::verb::Verb;
 use utoipa::ToSchema;
 
@@ -49,6 +51,14 @@ endpoints! {
         query: PageQuery,
         response: Page<Value>,
         access: Needs(Verb::View, Scope::Mesh),
+    }
+}
+
+/// The name under which [`ShowResource`] finds a document of [`ListDocuments`].
+pub fn document_name(document: &Value) -> String {
+    match document["name"].as_str() {
+        Some(name) => name.to_owned(),
+        None => Settings::name_of(document["flow"].as_str().unwrap_or_default(), document["site"].as_str().map(SiteId::new).as_ref()),
     }
 }
 

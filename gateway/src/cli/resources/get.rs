@@ -10,7 +10,7 @@ use crate::cli::{flow, names};
 use anyhow::Result;
 use serde_json::Value;
 use spalla_api::resources::apply::{DeclaredProfile, ListResources};
-use spalla_api::resources::declarations::{ListDocuments, ShowResource};
+use spalla_api::resources::declarations::{ListDocuments, ShowResource, document_name};
 use spalla_api::systems::connectors::{ConnectorRow, ListConnectors};
 use spalla_api::{PageQuery, Read};
 use spalla_shared::resource::ResourceKind;
@@ -79,20 +79,12 @@ async fn list(client: &Client, kind: &str, json: bool) -> Result<ExitCode> {
             output::list(&client.call(ListConnectors { query: PageQuery::default() }).await?, json, &columns, &none);
         }
         _ => {
-            let columns: [Column<Value>; 2] = [("NAME", name_of), ("TITLE", |document| cell(&document["title"]))];
+            let columns: [Column<Value>; 2] =
+                [("NAME", |document| cell(&document_name(document))), ("TITLE", |document| cell(&document["title"]))];
             output::list(&client.call(ListDocuments { kind: kind.into(), query: PageQuery::default() }).await?, json, &columns, &none);
         }
     }
     Ok(ExitCode::SUCCESS)
-}
-
-/// The settings of a flow are named after it, and after their building if they have one.
-fn name_of(document: &Value) -> String {
-    match (document["flow"].as_str(), document["site"].as_str()) {
-        _ if document["name"].is_string() => cell(&document["name"]),
-        (Some(flow), Some(site)) => format!("{flow}@{site}"),
-        _ => cell(&document["flow"]),
-    }
 }
 
 #[cfg(test)]

@@ -12,7 +12,9 @@ use crate::auth::Principal;
 use axum::http::{HeaderMap, HeaderName, header};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
-use spalla_api::resources::declarations::{ListDocuments, ResourceRights, ShowResource, ShowResourceRights, VersionedDocument};
+use spalla_api::resources::declarations::{
+    ListDocuments, ResourceRights, ShowResource, ShowResourceRights, VersionedDocument, document_name,
+};
 use spalla_api::{ApiError, ErrorCode, Page, Read};
 use spalla_engine::declare::export::{document, documents};
 use spalla_engine::declare::kinds::permission_to_read;
@@ -52,14 +54,8 @@ async fn list(app: App, principal: Principal, ListDocuments { kind, query }: Lis
         principal.require(&app, verb, &place)?;
     }
     let found = documents(&app.group.state().read(), kind);
-    let rows = found.into_iter().map(|document| (name_of(&document), document)).collect();
+    let rows = found.into_iter().map(|document| (document_name(&document), document)).collect();
     pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
-}
-
-/// Settings are named after their flow and their building.
-fn name_of(document: &Value) -> String {
-    let text = |key: &str| document[key].as_str().unwrap_or_default();
-    document["name"].as_str().map_or_else(|| format!("{}@{}", text("flow"), text("site")), str::to_owned)
 }
 
 async fn show(app: App, principal: Principal, ShowResource { kind, name }: ShowResource) -> Result<VersionedDocument, ApiError> {
