@@ -9,7 +9,7 @@ use axum::response::{IntoResponse, Response};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use spalla_shared::id::SiteId;
-use spalla_shared::resource::Settings;
+use spalla_shared::resource::FlowSettings;
 use spalla_shared::verb::Verb;
 use utoipa::ToSchema;
 
@@ -58,7 +58,7 @@ endpoints! {
 pub fn document_name(document: &Value) -> String {
     match document["name"].as_str() {
         Some(name) => name.to_owned(),
-        None => Settings::name_of(document["flow"].as_str().unwrap_or_default(), document["site"].as_str().map(SiteId::new).as_ref()),
+        None => FlowSettings::name_of(document["flow"].as_str().unwrap_or_default(), document["site"].as_str().map(SiteId::new).as_ref()),
     }
 }
 
