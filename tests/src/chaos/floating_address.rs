@@ -6,6 +6,7 @@
 use crate::api::Api;
 use crate::node::Node;
 use spalla_api::mesh::spares::CheckDoorReadiness;
+use spalla_api::mesh::status::CheckReadiness;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
@@ -49,7 +50,14 @@ async fn follow_readiness(candidates: Vec<(Api, u16)>, holder_tx: watch::Sender<
 }
 
 async fn opens_doors(api: &Api) -> bool {
-    matches!(tokio::time::timeout(CHECK_INTERVAL, api.call(CheckDoorReadiness {})).await, Ok(Ok(_)))
+    let check = async {
+        match api.call(CheckDoorReadiness {}).await {
+            // Release 0.2.0 has only the general probe.
+            Err(error) if error.status.is_client_error() => api.call(CheckReadiness {}).await.is_ok(),
+            answer => answer.is_ok(),
+        }
+    };
+    tokio::time::timeout(CHECK_INTERVAL, check).await.unwrap_or(false)
 }
 
 async fn forward(mut device: TcpStream, mut holder_rx: watch::Receiver<u16>) -> std::io::Result<()> {

@@ -5,7 +5,7 @@ use super::model::{Check, Employment, Fact, Mode, OPENING_DELAY_MAX, Presentatio
 use super::outages::Outage;
 use crate::mesh::profile;
 use crate::tools::company::devices::Simulated;
-use crate::tools::company::setup::{declare_all, wait_for_ready_flows};
+use crate::tools::company::setup::{declare_all, wait_for_ready_flows, wait_mirrored};
 use crate::tools::company::{Company, SITES, describe_device, login_at};
 use crate::{Api, ApiResponse, Mesh, lobby, until};
 use serde_json::{Value, json};
@@ -62,13 +62,14 @@ impl Badge {
 }
 
 impl Campus {
-    /// Declares and connects the turnstiles and their readers, in a form that every baseline accepts.
+    /// Declares the company in a form that the previous release accepts, and connects its turnstiles and readers.
     pub async fn connect(mesh: &Mesh, people: usize, doors: usize) -> Self {
         let (api, equipment) = (&mesh.nodes[0].api, Equipment::default());
         equipment.state().outages.sites = mesh.nodes.iter().map(|node| node.site.clone()).collect();
         let company = Company::new(people, doors, doors * 3 / 5, (people / 40).max(24));
         let by_site: Vec<Vec<usize>> = (0..SITES.len()).map(|site| company.doors_at(site)).collect();
-        declare_all(api, company.resources(wall_now()).into_iter().filter(|resource| resource["kind"] == "device"), DEPLOY_LEN).await;
+        declare_all(api, company.resources(wall_now()), DEPLOY_LEN).await;
+        wait_mirrored(&mesh.nodes, SITES.len()).await;
         wait_for_device(mesh, &company.logins(doors - 1, mesh)[1].id).await;
         let (mut readers, mut turnstiles) = (BTreeMap::new(), BTreeMap::new());
         for [door, reader] in (0..doors).map(|door| company.logins(door, mesh)) {
@@ -98,7 +99,6 @@ impl Campus {
         let (api, equipment) = (&mesh.nodes[0].api, self.equipment.clone());
         wait_for_ready_flows(api).await;
         api.declare(&profile("turnstile")).await;
-        declare_all(api, self.company.resources(wall_now()).into_iter().filter(|resource| resource["kind"] != "device"), DEPLOY_LEN).await;
         equipment.state().hrms = vec![Employment::Active; contractors];
         let ids = (0..self.people).map(Company::person_id).chain((0..contractors).map(|number| contractor(number).0));
         equipment.state().model.people = ids.map(|id| (id, Employment::Active)).collect();

@@ -9,6 +9,7 @@
 
 mod activity;
 mod campus;
+mod cards;
 mod equipment;
 mod inspection;
 mod model;
@@ -20,7 +21,7 @@ use super::company::SITES;
 use super::program::{Program, find_file};
 use super::report::Report;
 use crate::Node;
-use crate::chaos::fault::{Fault, FaultPlan};
+use crate::chaos::fault::{Fault, FaultPlan, FaultTimes};
 use crate::chaos::{World, floating_address};
 use crate::mesh::profile;
 use activity::{Activity, Plan};
@@ -68,11 +69,11 @@ pub struct Args {
     #[arg(long, default_value_t = 600, value_parser = clap::value_parser!(u64).range(1..=86_400))]
     settle_s: u64,
     /// Gives each building a second gateway and one address, and injects one fault at a time.
-    #[arg(long, conflicts_with = "from")]
+    #[arg(long)]
     spares: bool,
     #[command(flatten)]
     program: Program,
-    /// An older program. The run begins with a rolling upgrade from it, which takes a quarter of `--minutes` more.
+    /// The program of the previous release. The run begins with a rolling upgrade from it, which takes a quarter of `--minutes` more.
     #[arg(long, value_name = "PROGRAM", value_parser = find_file)]
     from: Option<String>,
 }
@@ -106,7 +107,7 @@ impl Run {
         self.log("the company is declared");
         inspection.gateways().await;
         inspection.admissions().await;
-        campus.done.borrow_mut().retain(|what, _| *what == "passes_admitted");
+        campus.done.borrow_mut().retain(|what, _| matches!(*what, "passes_admitted" | "cards_admitted"));
         let is_set_up = campus.violations.borrow().is_empty();
         if is_set_up {
             self.work(&mut world, &inspection, &plan).await;
@@ -152,7 +153,7 @@ impl Run {
 
     async fn set_up(&self, world: &mut World, plan: &Plan) -> Campus {
         let turnstile = match self.args.from {
-            Some(_) => std::fs::read_to_string(crate::baseline::folder(2).join("config/profiles/turnstile.yaml")).expect("a profile"),
+            Some(_) => std::fs::read_to_string(crate::baseline::folder(3).join("config/profiles/turnstile.yaml")).expect("a profile"),
             None => profile("turnstile"),
         };
         for text in [turnstile, profile("card-reader")] {
@@ -166,7 +167,8 @@ impl Run {
         campus
     }
 
-    /// Faults hit each mix of builds. No gateway is replaced meanwhile, since that would upgrade it.
+    /// Faults hit each mix of builds. No gateway is replaced meanwhile, since that would upgrade it. With spares, the restarts are the only
+    /// faults, and must keep no one out for longer than a takeover.
     async fn upgrade(&self, world: &mut World, campus: &Campus) {
         let (duration, patience) = (Duration::from_secs(self.args.minutes * 15), Duration::from_secs(self.args.settle_s));
         let (gateways, is_upgraded) = (world.mesh.nodes.len(), Cell::new(false));
@@ -176,6 +178,9 @@ impl Run {
             let mut steps = FaultPlan::new(!self.seed, gateways);
             for index in 0..gateways {
                 let began = Instant::now();
+                if self.args.spares {
+                    tokio::time::sleep(duration / gateways as u32).await;
+                }
                 while began.elapsed() < duration / gateways as u32 {
                     let mut step = steps.step();
                     step.faults.retain(|fault| !matches!(fault, Fault::Replace { .. }));
@@ -183,7 +188,10 @@ impl Run {
                     world.run_step(&step).await;
                 }
                 self.log(&format!("upgrade {index}"));
+                let stopped = Instant::now();
                 world.upgrade(index, &self.program, patience).await;
+                let times = FaultTimes { began: stopped, in_effect: stopped, ended: Instant::now() };
+                campus.state().outages.add_fault(&Fault::Restart(index), times);
             }
             campus.deadline.set(Instant::now() + patience);
             let is_current = async || -> Result<(), String> {
@@ -193,9 +201,21 @@ impl Run {
             campus.retry("the newest semantics", is_current).await;
             is_upgraded.set(true);
         };
-        let ((), issued) = tokio::join!(Box::pin(faults), Box::pin(passes::walk(campus, duration, &is_upgraded)));
-        if !campus.done.borrow().contains_key("passes_admitted") {
-            campus.fail(Check::Progress, "no door opened during the upgrade".into());
+        let passes = Box::pin(passes::walk(campus, duration, &is_upgraded));
+        let cards = Box::pin(cards::walk(campus, passes::count_holders(campus), &is_upgraded));
+        let ((), issued, longest_pause) = tokio::join!(Box::pin(faults), passes, cards);
+        self.log(&format!(
+            "upgraded; a building opened for no card for at most {longest_pause:.1?}; done: {}",
+            json!(*campus.done.borrow())
+        ));
+        for what in ["passes_admitted", "cards_admitted"] {
+            if !campus.done.borrow().contains_key(what) {
+                campus.fail(Check::Progress, format!("the upgrade had no {what}"));
+            }
+        }
+        if self.args.spares {
+            let unexplained = campus.state().outages.check(self.started);
+            campus.violations.borrow_mut().extend(unexplained);
         }
         passes::end(campus, &issued, patience).await;
     }

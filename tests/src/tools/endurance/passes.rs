@@ -1,7 +1,6 @@
-//! The work during a rolling upgrade. The baselines have no access rules, so employees enter with passes that a flow issues.
+//! Passes that a flow issues during a rolling upgrade, and that outlast it.
 
-use super::campus::{Badge, Campus, DEPLOY_LEN, require, text};
-use crate::tools::company::setup::declare_all;
+use super::campus::{Badge, Campus, require, text};
 use crate::tools::company::{Company, SITES};
 use futures::future::join_all;
 use serde_json::{Value, json};
@@ -21,13 +20,17 @@ pub struct Pass {
 }
 
 pub async fn declare(campus: &Campus) {
-    declare_all(&campus.apis[0], (0..campus.people).map(Company::card_holder), DEPLOY_LEN).await;
     campus.apis[0].declare(&campus.resources("passes.yaml")).await;
+}
+
+/// The first employees hold passes, and the others use their cards.
+pub fn count_holders(campus: &Campus) -> usize {
+    (campus.people / 2).min(HOLDERS_MAX)
 }
 
 /// Issues passes all through `duration`, so that each mix of builds issues some. Their holders walk until the mesh is upgraded.
 pub async fn walk(campus: &Campus, duration: Duration, is_upgraded: &Cell<bool>) -> Vec<Pass> {
-    let count = campus.people.min(HOLDERS_MAX);
+    let count = count_holders(campus);
     let walks = (0..count).map(|person| async move {
         tokio::time::sleep(duration.mul_f64(person as f64 / count as f64)).await;
         let pass = Pass::issue(campus, person).await?;

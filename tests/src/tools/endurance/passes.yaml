@@ -1,4 +1,4 @@
-# What opens doors before an upgrade. Every baseline must accept it.
+# Passes that are issued during an upgrade. The previous release must accept it.
 { kind: area, name: entrances, doors: ENTRANCES }
 ---
 document: { dsl: '1.0.3', namespace: endurance, name: pass, version: '1.0.0' }
