@@ -35,23 +35,20 @@ export class Demo {
       env: { ...process.env, ...env },
     });
     let output = "";
-    demo.address = await new Promise((resolve, reject) => {
-      const time = START_TIME_MAX + history * HISTORY_DAY_TIME_MAX;
-      const timer = setTimeout(() => reject(new Error(`the demo did not start in time:\n${output}`)), time);
-      const read = (text) => {
-        output += text;
-        const address = output.match(/Open (http:\S+) in a browser/);
-        if (address) clearTimeout(timer), resolve(address[1]);
-      };
-      demo.process.stdout.on("data", read);
-      demo.process.stderr.on("data", read);
-      demo.process.on("exit", (code) => reject(new Error(`the demo ended with code ${code}:\n${output}`)));
-    });
+    for (const stream of [demo.process.stdout, demo.process.stderr]) stream.on("data", (text) => (output += text));
+    const hasStartedOrEnded = async () => {
+      demo.address = output.match(/Open (http:\S+) in a browser/)?.[1];
+      return demo.process.exitCode !== null || (await fetch(`${demo.address}/state`)).ok;
+    };
     // A demo that keeps running would keep the test from ending.
-    demo.browser = await Demo.launch().catch(async (error) => {
+    try {
+      await until("the demo has started", hasStartedOrEnded, START_TIME_MAX + history * HISTORY_DAY_TIME_MAX);
+      if (demo.process.exitCode !== null) throw new Error(`the demo ended with code ${demo.process.exitCode}`);
+      demo.browser = await Demo.launch();
+    } catch (error) {
       await demo.stop();
-      throw error;
-    });
+      throw new Error(`cannot start the demo:\n${output}`, { cause: error });
+    }
     return demo;
   }
 
@@ -63,7 +60,6 @@ export class Demo {
 
   async stop() {
     await this.browser?.close();
-    this.process.removeAllListeners("exit");
     const ended = new Promise((resolve) => this.process.on("exit", resolve));
     if (this.process.kill("SIGINT")) await ended;
     rmSync(this.folder, { recursive: true, force: true });

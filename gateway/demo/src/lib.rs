@@ -25,6 +25,8 @@ use anyhow::{Context, Result, bail};
 use company::visitors::Visitors;
 use company::{filled_day, living_building};
 use mesh::environment::Environment;
+use pages::progress::Progress;
+use pages::start_page::StartPage;
 use spalla_broker::clock;
 use spalla_shared::time::Timestamp;
 use std::path::PathBuf;
@@ -121,20 +123,16 @@ async fn play(args: &Args, folder: &std::path::Path) -> Result<ExitCode> {
         eprintln!("User {}, password {}. Press Ctrl-C to end it.", hikvision::USER, hikvision::PASSWORD);
         return std::future::pending().await;
     }
-    let start = std::time::Instant::now();
-    let log: Log = Arc::new(move |text: &str| eprintln!("{:7.1} s  {text}", start.elapsed().as_secs_f64()));
     if args.is_interactive() {
-        clock::set_behind(DAY * args.history);
+        return open_company(args, folder).await;
     }
+    let log = log_to_terminal();
     let (environment, streams) = Environment::start(folder, args.timing, &*log).await?;
     if let Some(parts) = &args.measure {
         measure::run(parts, environment, streams, folder, log).await?;
         return Ok(ExitCode::SUCCESS);
     }
     let visitors = Visitors::new(environment.clone(), streams);
-    if args.is_interactive() {
-        return open_company(environment, visitors, args.history, log).await;
-    }
     let report = headless::script::play(environment, visitors, args.visits, log).await?;
     let text = serde_json::to_string_pretty(&report)?;
     match args.report.as_deref().filter(|path| *path != std::path::Path::new("-")) {
@@ -147,23 +145,40 @@ async fn play(args: &Args, folder: &std::path::Path) -> Result<ExitCode> {
     Ok(if report.ok { ExitCode::SUCCESS } else { ExitCode::from(1) })
 }
 
-/// Plays the history of the company, then its present day until the process ends.
-async fn open_company(environment: Arc<Environment>, visitors: Arc<Visitors>, history_days: u32, log: Log) -> Result<ExitCode> {
+fn log_to_terminal() -> Log {
+    let start = std::time::Instant::now();
+    Arc::new(move |text: &str| eprintln!("{:7.1} s  {text}", start.elapsed().as_secs_f64()))
+}
+
+/// Plays the history of the company, then its present day until the process ends. The start page shows the progress from the beginning.
+async fn open_company(args: &Args, folder: &std::path::Path) -> Result<ExitCode> {
+    clock::set_behind(DAY * args.history);
+    let page = StartPage::serve(Progress::new(args.history)).await?;
+    terminal::announce(&page.url());
+    let print = log_to_terminal();
+    let log = |step: &str| {
+        print(step);
+        page.progress.begin(step);
+    };
+    let (environment, streams) = Environment::start(folder, args.timing, &log).await?;
+    let visitors = Visitors::new(environment.clone(), streams);
+    log("setting up the company");
     let readers = filled_day::declare(&environment).await?;
     let player = Player { environment: environment.clone(), opened: Arc::default(), readers };
-    if history_days > 0 {
-        log(&format!("working through the last {history_days} days"));
-        let mut saved = player.begin();
-        saved.insert("days".into(), history_days.into());
+    let mut saved = player.begin();
+    player.play_part("company", &mut saved).await.context("cannot set up the company")?;
+    if args.history > 0 {
+        log(&format!("working through the last {} days", args.history));
+        saved.insert("days".into(), args.history.into());
         player.play_part("history", &mut saved).await.context("cannot play the history; start without one, with --history 0")?;
         environment.move_clock(Timestamp(jiff::Timestamp::now().as_millisecond()).plus(1_000)).await?;
         environment.api.forget_sessions();
     }
-    log("filling the day");
+    log("receiving the first visitors of today");
     let _day = filled_day::start(&environment, &player.readers, &visitors, &player.opened).await?;
     let _building = living_building::start(&environment, &visitors, &player.opened);
     let interface = network::failover_proxy::start(environment.api_addresses.clone()).await?;
-    let address = pages::start_page::start(player, visitors, interface).await?;
-    terminal::announce(&format!("http://localhost:{}", address.port()));
+    page.open(player, visitors, interface);
+    terminal::report_ready(&page.url());
     std::future::pending().await
 }

@@ -9,13 +9,17 @@ static SHOWS_EVENTS: AtomicBool = AtomicBool::new(false);
 /// Prints the address, and opens it on a desktop.
 pub fn announce(address: &str) {
     println!("Open {address} in a browser. Press Ctrl-C to end the demo.");
-    SHOWS_EVENTS.store(true, Ordering::Relaxed);
     if std::io::stdout().is_terminal() {
         open_browser(address);
     }
 }
 
-/// Prints nothing before [`announce`], so the history and the headless demo are silent.
+pub fn report_ready(address: &str) {
+    SHOWS_EVENTS.store(true, Ordering::Relaxed);
+    print_event(&format!("The demo is ready at {address}"));
+}
+
+/// Prints nothing before [`report_ready`], so the history and the headless demo are silent.
 pub fn print_event(text: &str) {
     if SHOWS_EVENTS.load(Ordering::Relaxed) {
         // A program that has read the address may have closed the pipe.

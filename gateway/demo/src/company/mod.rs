@@ -1,5 +1,6 @@
 //! The simulated people of the company, and their working day.
 
+pub mod cold_store;
 pub mod filled_day;
 pub mod living_building;
 pub mod opened;

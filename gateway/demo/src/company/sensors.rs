@@ -1,6 +1,8 @@
 //! Simulated temperature sensors: one reading per second each.
 
+use super::cold_store;
 use crate::mesh::environment::Environment;
+use spalla_broker::clock;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -25,7 +27,13 @@ pub async fn run(environment: Arc<Environment>, weather: Weather) {
             let phase = tick + 10 * index as u64;
             let warm =
                 weather == Weather::WarmPeriods && index == 0 && phase % WARM_PERIOD_INTERVAL >= WARM_PERIOD_INTERVAL - WARM_PERIOD_LEN;
-            let value = if warm { 29.5 } else { 20.0 + (phase % 20) as f64 / 10.0 };
+            let value = if warm {
+                29.5
+            } else if sensor.id.as_str() == cold_store::SENSOR {
+                cold_store::temperature(clock::wall_now(), None)
+            } else {
+                20.0 + (phase % 20) as f64 / 10.0
+            };
             sensor.reading("temperature", value).await;
         }
         tokio::time::sleep(READING_INTERVAL).await;

@@ -38,9 +38,13 @@ impl GatewayProcess {
         Ok(input.write_all(format!("{}\n", behind.as_millis()).as_bytes())?)
     }
 
+    pub fn data_folder(&self) -> PathBuf {
+        self.config.with_file_name("data")
+    }
+
     /// The database with the audit trail.
     pub fn history(&self) -> PathBuf {
-        self.config.with_file_name("data").join("history.db")
+        self.data_folder().join("history.db")
     }
 }
 

@@ -1,6 +1,7 @@
 //! The pages of the demo itself: stories to play, people to be, and faults to try. Everything else happens in the web interface of the
 //! gateways. The files in `assets/page` show `/state`, and send the buttons back.
 
+use super::progress::Progress;
 use super::seats::{LOGIN_TIME_MAX, Seats};
 use crate::assets;
 use crate::company::visitors::Visitors;
@@ -14,12 +15,12 @@ use axum::http::{StatusCode, Uri, header};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
-use axum::{Json, Router};
+use axum::{Extension, Json, Router};
 use serde_json::{Value, json};
 use spalla_api::people::login_links::CreateLoginCode;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::time::Instant;
@@ -40,20 +41,42 @@ struct Page {
 
 type Refusal = (StatusCode, String);
 
-/// Returns the address of the page. `interface` is that of the gateways.
-pub async fn start(player: Player, visitors: Arc<Visitors>, interface: SocketAddr) -> Result<SocketAddr> {
-    let listener = match TcpListener::bind(("127.0.0.1", PORT)).await {
-        Ok(listener) => listener,
-        Err(_) => TcpListener::bind("127.0.0.1:0").await?,
-    };
-    let address = listener.local_addr()?;
-    let environment = player.environment.clone();
-    let origins = format!("http://localhost:{} http://{address}", address.port());
-    let seats = Seats::new(environment.clone(), player.opened.clone(), origins);
-    let page = Arc::new(Page { environment, visitors, stage: Stage::new(player), seats, interface, address });
-    let routes = Router::new()
+/// Answers from the first moment of the demo. Until the company is open, each page is `waiting.html`.
+pub struct StartPage {
+    pub progress: Progress,
+    address: SocketAddr,
+    page: OnceLock<Arc<Page>>,
+}
+
+impl StartPage {
+    pub async fn serve(progress: Progress) -> Result<Arc<Self>> {
+        let listener = match TcpListener::bind(("127.0.0.1", PORT)).await {
+            Ok(listener) => listener,
+            Err(_) => TcpListener::bind("127.0.0.1:0").await?,
+        };
+        let start = Arc::new(Self { progress, address: listener.local_addr()?, page: OnceLock::new() });
+        let router = routes(start.clone());
+        tokio::spawn(async move { axum::serve(listener, router).await });
+        Ok(start)
+    }
+
+    pub fn url(&self) -> String {
+        format!("http://localhost:{}", self.address.port())
+    }
+
+    /// `interface` is the address of the gateways.
+    pub fn open(&self, player: Player, visitors: Arc<Visitors>, interface: SocketAddr) {
+        let environment = player.environment.clone();
+        let origins = format!("{} http://{}", self.url(), self.address);
+        let seats = Seats::new(environment.clone(), player.opened.clone(), origins);
+        let page = Page { environment, visitors, stage: Stage::new(player), seats, interface, address: self.address };
+        self.page.get_or_init(|| Arc::new(page));
+    }
+}
+
+fn routes(start: Arc<StartPage>) -> Router {
+    Router::new()
         .route("/", get(|| async { send_file("start.html") }))
-        .route("/{file}", get(|Path(file): Path<String>| async move { send_file(&file) }))
         .route("/stories/{story}", get(|| async { send_file("story.html") }))
         .route("/stories/{story}/view", get(show_story))
         .route("/stories/{story}/steps/{step}", post(press))
@@ -66,10 +89,25 @@ pub async fn start(player: Player, visitors: Arc<Visitors>, interface: SocketAdd
         .route("/control-plane", get(open_control_plane))
         .route("/visitor", post(add_visitor))
         .route("/fault/{fault}", post(cause))
+        .route_layer(middleware::from_fn_with_state(start.clone(), require_open))
+        .route("/progress", get(show_progress))
+        .route("/{file}", get(|Path(file): Path<String>| async move { send_file(&file) }))
         .layer(middleware::from_fn(only_own_page))
-        .with_state(page);
-    tokio::spawn(async move { axum::serve(listener, routes).await });
-    Ok(address)
+        .with_state(start)
+}
+
+async fn require_open(State(start): State<Arc<StartPage>>, mut request: Request, next: Next) -> Response {
+    if let Some(page) = start.page.get() {
+        request.extensions_mut().insert(page.clone());
+        return next.run(request).await;
+    }
+    let wants_page = request.headers().get(header::ACCEPT).is_some_and(|accept| accept.as_bytes().starts_with(b"text/html"));
+    let body = if wants_page { send_file("waiting.html") } else { "The demo is starting.".into_response() };
+    (StatusCode::SERVICE_UNAVAILABLE, body).into_response()
+}
+
+async fn show_progress(State(start): State<Arc<StartPage>>) -> Json<Value> {
+    Json(start.progress.view(start.page.get().is_some()))
 }
 
 fn send_file(name: &str) -> Response {
@@ -103,7 +141,7 @@ async fn only_own_page(request: Request, next: Next) -> Response {
     next.run(request).await
 }
 
-async fn state(State(page): State<Arc<Page>>) -> Json<Value> {
+async fn state(Extension(page): Extension<Arc<Page>>) -> Json<Value> {
     let environment = &page.environment;
     let leader = environment.leader().await;
     let mut buildings = BTreeMap::new();
@@ -118,22 +156,22 @@ async fn state(State(page): State<Arc<Page>>) -> Json<Value> {
     }))
 }
 
-async fn show_story(State(page): State<Arc<Page>>, Path(story): Path<String>) -> Result<Json<Value>, Refusal> {
+async fn show_story(Extension(page): Extension<Arc<Page>>, Path(story): Path<String>) -> Result<Json<Value>, Refusal> {
     page.stage.show(&story).await.map(Json).map_err(refuse)
 }
 
-async fn press(State(page): State<Arc<Page>>, Path((story, step)): Path<(String, String)>) -> Result<(), Refusal> {
+async fn press(Extension(page): Extension<Arc<Page>>, Path((story, step)): Path<(String, String)>) -> Result<(), Refusal> {
     // A step is played to its end, also if its page is closed.
     let played = tokio::spawn(async move { page.stage.press(&story, &step).await });
     played.await.map_err(|error| refuse(error.into()))?.map_err(refuse)
 }
 
-async fn list_mails(State(page): State<Arc<Page>>) -> Json<Vec<String>> {
+async fn list_mails(Extension(page): Extension<Arc<Page>>) -> Json<Vec<String>> {
     Json(page.environment.mailbox.mails())
 }
 
 /// Leads to the first page of a person.
-async fn take_seat(State(page): State<Arc<Page>>, Path(seat): Path<String>, uri: Uri) -> Result<Redirect, Refusal> {
+async fn take_seat(Extension(page): Extension<Arc<Page>>, Path(seat): Path<String>, uri: Uri) -> Result<Redirect, Refusal> {
     let port = page.seats.port(&seat).await.map_err(refuse)?;
     // The query is the path of another page.
     let path = uri.query().filter(|path| path.starts_with('/')).unwrap_or("/");
@@ -141,7 +179,7 @@ async fn take_seat(State(page): State<Arc<Page>>, Path(seat): Path<String>, uri:
 }
 
 /// The real login with a one-time code, for programs that drive a browser.
-async fn log_in(State(page): State<Arc<Page>>, Path(person): Path<String>) -> Result<Redirect, Refusal> {
+async fn log_in(Extension(page): Extension<Arc<Page>>, Path(person): Path<String>) -> Result<Redirect, Refusal> {
     let created = page.environment.api.anywhere(|| CreateLoginCode { person: person.clone() }, Instant::now() + LOGIN_TIME_MAX).await;
     let code = created.map_err(|error| (StatusCode::SERVICE_UNAVAILABLE, format!("{error}\nTry again.")))?.data.code;
     Ok(Redirect::to(&format!("http://localhost:{}/login?code={code}&person={}", page.interface.port(), spalla_api::segment(&person))))
@@ -149,16 +187,16 @@ async fn log_in(State(page): State<Arc<Page>>, Path(person): Path<String>) -> Re
 
 /// Logs in at the control plane. A cookie belongs to a host with all of its ports, so this page and the control plane are opened as 127.0.0.1, and
 /// the gateways, which use the same cookie, as localhost.
-async fn open_control_plane(State(page): State<Arc<Page>>) -> Response {
+async fn open_control_plane(Extension(page): Extension<Arc<Page>>) -> Response {
     let cloud = &page.environment.cloud;
     let cookie = format!("spalla_session={}; Path=/; HttpOnly; SameSite=Lax", cloud.session);
     ([(header::SET_COOKIE, cookie)], Redirect::to(&format!("http://{}/fleet", cloud.page))).into_response()
 }
 
-async fn add_visitor(State(page): State<Arc<Page>>) {
+async fn add_visitor(Extension(page): Extension<Arc<Page>>) {
     tokio::spawn(page.visitors.clone().patient_visit(Duration::from_secs(60)));
 }
 
-async fn cause(State(page): State<Arc<Page>>, Path(fault): Path<String>) -> Result<(), Refusal> {
+async fn cause(Extension(page): Extension<Arc<Page>>, Path(fault): Path<String>) -> Result<(), Refusal> {
     faults::cause(&page.environment, &fault).await.map_err(refuse)
 }

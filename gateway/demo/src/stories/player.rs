@@ -2,6 +2,7 @@
 
 use super::format::{self, Action, Call, Part, Request, Saved, fill, holds};
 use crate::assets;
+use crate::company::cold_store;
 use crate::company::opened::Opened;
 use crate::devices::device::Device;
 use crate::mesh::environment::{Environment, SITES};
@@ -123,6 +124,12 @@ impl Player {
             Call::System { path, body } => return self.ask_system(&path, body).await,
             Call::Stairs(pass) => return Ok(json!(self.environment.stairs.present(STAIRS_DOOR, &pass))),
             Call::File(path) => return Ok(json!(assets::text(&path)?)),
+            Call::ColdStore { until, door_closed_at } => {
+                let until = to_timestamp(until);
+                let door_closed_at = door_closed_at.map(to_timestamp);
+                cold_store::record(&self.environment, until, door_closed_at).await?;
+                return Ok(json!(cold_store::temperature(until, door_closed_at)));
+            }
             Call::Event { device, name, mut data } => {
                 let id = json!(new_id());
                 data.insert("id".into(), id.clone());
@@ -136,7 +143,7 @@ impl Player {
             Call::Keep(path) => self.opened.page(&path),
             Call::Set(fields) => saved.extend(fields),
             Call::Play(name) => self.play_part(&name, saved).await?,
-            Call::Clock(seconds) => self.environment.move_clock(Timestamp((seconds * 1_000.0) as i64)).await?,
+            Call::Clock(seconds) => self.environment.move_clock(to_timestamp(seconds)).await?,
             Call::Pause(ms) => sleep(Duration::from_millis(ms)).await,
         }
         Ok(Value::Null)
@@ -192,6 +199,10 @@ impl Player {
         let reader = self.readers.iter().find(|reader| reader.id.as_str() == id);
         reader.or(self.environment.devices.get(&DeviceId::new(id))).with_context(|| format!("the demo has no device {id}"))
     }
+}
+
+fn to_timestamp(unix_seconds: f64) -> Timestamp {
+    Timestamp((unix_seconds * 1_000.0) as i64)
 }
 
 fn new_id() -> String {

@@ -39,7 +39,7 @@ async fn choose(client: Client) -> Result<Response, PageError> {
 
 #[derive(Deserialize)]
 struct EditQuery {
-    /// `namespace/name:version`.
+    /// `namespace/name:version`, or `namespace/name` for the version in use.
     flow: Option<String>,
     /// The ready flow of which a new one is a copy.
     from: Option<String>,
@@ -67,10 +67,15 @@ impl Draft {
 }
 
 async fn edit(client: Client, Query(query): Query<EditQuery>) -> Result<Response, PageError> {
-    let Some(flow) = query.flow else {
+    let Some(mut flow) = query.flow else {
         let draft = Draft { text: new_text(&client, query.from.as_deref()).await?, ..Draft::default() };
         return page(&client, &draft, json!({ "is_copy": query.from.is_some() })).await;
     };
+    if !flow.contains(':')
+        && let Some(current) = versions(&client, &flow).await?.into_iter().find(|row| row.current)
+    {
+        flow = current.flow;
+    }
     let FlowSource { text, is_original } = source(&client, &flow).await?;
     page(&client, &Draft { text, flow, ..Draft::default() }, json!({ "is_rewritten": !is_original })).await
 }

@@ -20,12 +20,12 @@ pub fn measure(report: &mut Report) -> Result<()> {
     command.env("CARGO_TARGET_DIR", folder.path().join("target")).env("RUSTC_WRAPPER", "");
     let mut demo = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn().context("cannot run cargo")?;
     let mut lines = BufReader::new(demo.stdout.take().context("no output")?).lines().map_while(std::io::Result::ok);
-    let is_running = lines.any(|line| line.starts_with("Open http"));
+    let is_running = lines.any(|line| line.contains("The demo is ready"));
     let minutes = began.elapsed().as_secs_f64() / 60.0;
     // Cargo has replaced itself with the demo, which ends its gateways.
     kill(Pid::from_raw(i32::try_from(demo.id())?), Signal::SIGINT)?;
     let status = demo.wait()?;
-    ensure!(is_running, "`cargo run -- demo` ended with {status} before it printed its address");
+    ensure!(is_running, "`cargo run -- demo` ended with {status} before it was ready");
     report.at_most("clone to running demo, with two jobs", minutes, GOAL_MINUTES, "minutes");
     Ok(())
 }
