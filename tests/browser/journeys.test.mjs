@@ -404,7 +404,7 @@ test("an operator invites a person, who can log in", async () => {
   await page.fill("#id", "nina@example.com");
   await page.check("[name=role][value=reception]");
   if (await page.locator("[name=invite]").isVisible()) await page.uncheck("[name=invite]");
-  await pressWithoutLeader(page, "form.card button.primary", "done=person-saved");
+  await pressWithoutLeader(page, "form.card button.primary", "done=person-added");
   await page.click("text=Create a login link");
   const link = await page.locator("copy-text:defined input").inputValue();
   const context = await demo.browser.newContext();

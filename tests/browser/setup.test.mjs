@@ -86,7 +86,7 @@ test("a test message shows what the mail server has answered", async () => {
 test("an invited person chooses a password from the mail, and another one after forgetting it", async () => {
   await gateway.api("/apply", "{ kind: person, id: rita@example.com, name: Rita, roles: [ reception ] }");
   for (const password of ["the first of two passwords", "the second of two passwords"]) {
-    await page.goto("/people/rita%40example.com?tab=details");
+    await page.goto("/people/rita%40example.com?tab=cards");
     await page.getByRole("button", { name: "Send a login link to rita@example.com" }).click();
     await page.getByText("has accepted the message to rita@example.com").waitFor();
     await screenshot(page, "setup-person");

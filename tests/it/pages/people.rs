@@ -70,7 +70,8 @@ async fn mistakes_are_shown_beside_their_fields(olga: &Browser) {
         ("", "archive", "yes", json!(["archive"])),
     ] {
         let shown = save(&[("is_new", is_new), ("id", "nina"), ("roles", typed), ("new_roles", new_roles)]).await;
-        assert_eq!((&*shown.location, &declared(olga, "nina").await["roles"]), ("/people/nina?done=person-saved", &saved));
+        let page = if is_new.is_empty() { "/people/nina?done=person-saved" } else { "/people/nina?done=person-added" };
+        assert_eq!((&*shown.location, &declared(olga, "nina").await["roles"]), (page, &saved));
     }
 }
 
@@ -88,7 +89,7 @@ async fn a_change_keeps_what_the_form_does_not_show(olga: &Browser) {
     assert!(shown.contains("Deactivated: by hand") && declared(olga, "nina").await["active"] == false, "{shown}");
     assert!(
         olga.page("/people?search=nina").await.contains("Deactivated, and has no access")
-            && !olga.page("/people/nina?tab=details").await.contains("/people/nina/login-code")
+            && !olga.page("/people/nina?tab=cards").await.contains("/people/nina/login-code")
     );
     let back = |page: &str| page.split('"').find(|part| part.starts_with("/people/nina/return")).expect("a button").to_owned();
     let again = olga.submit("/people/nina", "/people/nina/leave", &[]).await.text;

@@ -46,6 +46,7 @@ pub fn routes() -> Router<Ui> {
 enum Tab {
     Activity,
     Access,
+    /// With the login.
     Cards,
     Details,
     /// The details as a form.
@@ -64,7 +65,8 @@ impl PageQuery {
     fn tab(&self) -> Tab {
         self.tab.unwrap_or(match self.done.as_str() {
             "person-doors" => Tab::Access,
-            "person-saved" | "person-saved-invited" | "person-return" | "remove-login" | "end-sessions" => Tab::Details,
+            "person-saved" => Tab::Details,
+            "person-added" | "person-saved-invited" | "person-return" | "remove-login" | "end-sessions" => Tab::Cards,
             done if done.starts_with("badge-") => Tab::Cards,
             _ => Tab::Activity,
         })
@@ -347,7 +349,10 @@ async fn save(client: Client, Form(fields): Form<Vec<(String, String)>>) -> Resu
         // A person who waits for the approval of somebody else has no page yet.
         Ok(result) if crate::settings::is_pending(&result) => Ok(Redirect::to("/people?done=settings-pending").into_response()),
         Ok(_) if is_invited => invite(&client, &person.id).await,
-        Ok(_) => Ok(Redirect::to(&format!("/people/{}?done=person-saved", segment(form.id.trim()))).into_response()),
+        Ok(_) => {
+            let done = if is_new { "person-added" } else { "person-saved" };
+            Ok(Redirect::to(&format!("/people/{}?done={done}", segment(form.id.trim()))).into_response())
+        }
         Err(refusal) if refusal.status == 401 => Err(refusal.into()),
         Err(refusal) => refuse(form, Refusal { problem: Some(refusal.problem()), ..Refusal::default() }).await,
     }
@@ -359,12 +364,12 @@ async fn invite(client: &Client, id: &str) -> Result<Response, PageError> {
     let request = SendLoginMail { person: id.into(), body: LoginMail { language: Some(client.language.clone()) } };
     let mut page = match client.call(request).await {
         Ok(sent) if sent.data.accepted => return Ok(Redirect::to(&format!("{address}?done=person-saved-invited")).into_response()),
-        Ok(sent) => person_page(client, id, Tab::Details, json!(sent.data), None).await?,
+        Ok(sent) => person_page(client, id, Tab::Cards, json!(sent.data), None).await?,
         Err(refusal) if refusal.status == 401 => return Err(refusal.into()),
         Err(refusal) => {
             let problem = Some(json!(translations::text(&client.language, "person-not-invited", &[("reason", refusal.message)])));
             let refused = (Person::read(client, id).await?.form(), Refusal { problem, ..Refusal::default() });
-            person_page(client, id, Tab::Details, Value::Null, Some(refused)).await?
+            person_page(client, id, Tab::Cards, Value::Null, Some(refused)).await?
         }
     };
     page.extensions_mut().insert(At(address));
@@ -409,11 +414,11 @@ async fn operate(
         },
         "login-code" => {
             let link = client.call(CreateLoginCode { person }).await?.data;
-            return person_page(&client, &id, Tab::Details, json!(link), None).await;
+            return person_page(&client, &id, Tab::Cards, json!(link), None).await;
         }
         "login-mail" => {
             let delivery = client.call(SendLoginMail { person, body: LoginMail { language: Some(client.language.clone()) } }).await?.data;
-            return person_page(&client, &id, Tab::Details, json!(delivery), None).await;
+            return person_page(&client, &id, Tab::Cards, json!(delivery), None).await;
         }
         "remove-login" => client.call(RemoveLogin { person }).await.map(|_| action.clone())?,
         "end-sessions" => client.call(EndSessions { person }).await.map(|_| action.clone())?,
