@@ -19,13 +19,12 @@ const ADDED = [
 ];
 
 export class FurnishedDemo extends Demo {
-  // `register` and `title` name the workshop. A demo with history has a register `repair` of its own.
-  async furnish(register, title) {
+  async furnish() {
     [this.mailbox, this.printer] = [await Mailbox.start(), await labelPrinter()];
     const printer = `{ kind: printer, name: desk, title: Front desk, site: hq, address: "zpl://127.0.0.1:${this.printer.port}", width_mm: 100, length_mm: 50 }`;
-    await this.declare([...ADDED, printer, workshop(register, title)].join("\n---\n"));
+    await this.declare([...ADDED, printer, workshop("tools", "Tool repairs")].join("\n---\n"));
     await this.api("/watch-list", { names: ["Boris Banned"], reason: "Took photos of the lab" });
-    this.entries = await fillWorkshop(async (path, body) => (await this.api(path, body)).data, "hq", register);
+    this.entries = await fillWorkshop(async (path, body) => (await this.api(path, body)).data, "hq", "tools");
   }
 
   async stop() {
@@ -88,6 +87,7 @@ export class FurnishedDemo extends Demo {
     if (step === "scan") {
       await this.press("visitor", "cut");
       await this.cause("restore");
+      await this.press("visitor", "park");
     }
     if (step) await this.press("visitor", step);
     return until(`the visit after ${step}`, async () => [(await this.story("visitor")).view.visit].find(isDone), WAIT_TIME_MAX);

@@ -39,6 +39,8 @@ before(async () => {
   demo = await FurnishedDemo.start();
   await demo.furnish();
   await demo.alarm();
+  // Only a building that still has a flow for emergencies is offered the change to plans.
+  await demo.api("/flows/spalla/fire-release/settings", { site: "depot", enabled: true });
   for (const person of Object.keys(PEOPLE)) [readers[person], walked[person]] = [await Reader.of(await demo.as(person)), []];
   visitor = await Reader.of(await demo.as("visitor"));
   await readers.olga.send("/settings/mail", { host: "127.0.0.1", port: demo.mailbox.port, encryption: "none", sender: "doors@example.com" });
@@ -161,7 +163,6 @@ test("the pages of a visitor from the invitation to the exit, and those of links
   await step(null, (visit) => visit.has_pass);
   const { credential } = await demo.visit(id, (visit) => visit.credential);
   await use(`/pass/${encodeURIComponent((await demo.api(`/credentials/${credential}/token`, {})).data.token)}`);
-  await demo.press("visitor", "park");
   await step("enter", (visit) => visit.state === "inside");
   await demo.press("visitor", "room");
   await step("leave", (visit) => visit.state === "gone");
@@ -192,15 +193,15 @@ test("pages that answer a form", async () => {
 });
 
 test("links during a lockdown", async () => {
-  const turn = async (flow, isLocked) => {
-    await demo.api("/instances", { flow, input: { site: "hq", reason: "Drill" } });
-    await until(flow, async () => (await demo.api("/whoami")).data.lockdowns.length > 0 === isLocked, WAIT_TIME_MAX);
+  const turn = async (path, body, isLocked) => {
+    await demo.api(path, { ...body, reason: "Drill" });
+    await until(path, async () => (await demo.api("/whoami")).data.lockdowns.length > 0 === isLocked, WAIT_TIME_MAX);
   };
-  await turn("spalla/lockdown", true);
+  await turn("/sites/hq/emergencies", { plan: "lockdown" }, true);
   const pages = await walk(["tablet", "anna", "rita", "gus"], { starts: ["/"], to: /^\/(kiosk|visits|doors|my-work|buildings|scan|muster)/ });
   // The link to it is gone when all doors have confirmed.
   pages.push(...(await walk(["gus"], { starts: ["/doors/modes?site=hq"], to: /^\/doors\/modes/ })));
-  await turn("spalla/end-lockdown", false);
+  await turn("/sites/hq/emergencies/lockdown/end", {}, false);
   assertClean(pages);
 });
 

@@ -45,7 +45,7 @@ before(async () => {
   assert.deepEqual(wanted.filter((name) => !PICTURES[name]), [], "PICTURES has unknown names");
   mkdirSync(FOLDER, { recursive: true });
   demo = await FurnishedDemo.start({}, "wan", HISTORY_DAYS);
-  await demo.furnish("tools", "Tool repairs");
+  await demo.furnish();
 });
 after(() => demo?.stop());
 

@@ -29,8 +29,8 @@ const SCREENS = {
   olga: [
     "/buildings", "/setup", "/setup/organisation", "/setup/mail", "/setup/rules", "/setup/visitors", "/setup/buildings/new", "/setup/tablet", "/setup/fire", "/my-work?all=yes", "/watch-list", "/spare-cards", "/people", "/people/anna%40example.com", ...["access", "cards", "details", "edit"].map((tab) => `/people/anna%40example.com?tab=${tab}`), "/people/import", "/connections", "/connections/new", "/connections/new?connector=roundup",
     "/settings", "/settings/organisation", "/settings/mail", "/settings/buildings/hq", "/settings/rooms", "/settings/areas/new", "/settings/parking/new", "/settings/printers/new", "/monitors", "/monitors/new", "/monitors/hq/office", "/settings/emergency-plans", "/settings/emergency-plans/new", "/settings/roles/new", "/settings/policies/new", "/settings/single-sign-on", "/settings/backups", "/settings?edit=site%2Fhq",
-    "/registers", "/registers/repair", "/registers/repair/list?state=all", "/registers/repair/figures", "/registers/repair/new", "/registers/repair/import", "/registers/suppliers",
-    "/entries/ENTRY", "/entries/ENTRY/correct", "/entries/ENTRY/back", "/entries/ENTRY/pass", "/settings/registers", "/settings/registers/edit?name=repair",
+    "/registers", "/registers/tools", "/registers/tools/list?state=all", "/registers/tools/figures", "/registers/tools/new", "/registers/tools/import", "/registers/suppliers",
+    "/entries/ENTRY", "/entries/ENTRY/correct", "/entries/ENTRY/back", "/entries/ENTRY/pass", "/settings/registers", "/settings/registers/edit?name=tools",
     "/access/rules/mornings", "/access/schedules/mornings", "/access/groups/cleaners", "/access/holidays/closed", "/doors/hq/lock-orion/control", "/settings/tokens",
     "/duty", "/duty/new", "/duty/rotas/host",
     "/access/systems/stairs", "/access/systems/stairs/levels", "/machine", "/help", "/help/devices", "/help/reference/errors", "/help/reference/commands", "/style",

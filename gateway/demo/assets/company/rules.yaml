@@ -18,10 +18,10 @@ doors: [ hq/lock-orion, hq/lock-vega, hq/lock-lyra ]
 schedule: working-hours
 ---
 kind: monitor
-name: plant/lens-store
-title: Lens store
-when: [ { device: plant/temperature-2, property: temperature, is: above, value: 26 } ]
-# The history has no readings between its working days.
+name: plant/cold-store
+title: Cold store
+when: [ { device: plant/temperature-2, property: temperature, is: above, value: 8 } ]
+# Only during the history, whose clock jumps over several days.
 silent_after: P7D
 keep: { days: 365 }
 ---

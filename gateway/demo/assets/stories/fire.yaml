@@ -4,7 +4,6 @@ steps:
     title: Cut the network
     text: A cable burns first. The plant loses the other buildings and the cloud.
     do:
-      - play: processes
       - set: { site: plant, people: [ gus, greta, sam ], sent: [], began: '${ $now }' }
       - play: cut-off
   - name: alarm

@@ -4,7 +4,6 @@ steps:
     title: Book a slot
     text: Purchasing has ordered 24 tonnes of glass. Sam books the lorry.
     do:
-      - play: processes
       - set:
           site: plant
           people: [ sam ]

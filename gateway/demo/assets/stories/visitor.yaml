@@ -22,32 +22,33 @@ steps:
       - set: { case: '${ .invited.data.id }' }
       - keep: ${ "/visits/" + .case }
       - { request: { at: hq, path: '${ "/visits/" + .case }' }, save: visit, until: '${ .visit.data.instance != .case }' }
+      - { play: visitor-phone, until: '${ .pass }' }
   - name: cut
     title: Cut the network
     text: Ida has her invitation, and is on her way. Now the headquarters lose the other buildings and the cloud.
     do: [ play: cut-off ]
+  - name: park
+    title: Park
+    text: The building is on its own. Ida shows the pass from her invitation at the barrier of the car park.
+    do: [ set: { reader: hq/qr-parking, place: car-park }, play: pass ]
   - name: scan
     title: Scan the ID
-    text: The building is on its own. Ida puts her passport on the scanner.
+    text: The car is parked. At the reception, Ida puts her passport on the scanner.
     do:
       - event: { device: hq/id-scanner, name: document-read, data: { visitId: '${ .case }', document: P740074, valid: true } }
       - { request: { at: hq, path: '${ "/visits/" + .case }' }, save: visit, until: '${ .visit.questions[0] }' }
   - name: answer
     title: Anna answers
     text: Anna is asked. Answer on her phone.
-    done_if: ${ .pass }
+    done_if: ${ .is_let_in }
     do:
       - { request: { at: hq, as: anna@example.com, path: '${ "/visits/" + .case }' }, save: asked }
       - each: '${ [ .asked.questions[] | select(.is_mine) | { question: .id } ] }'
         request: { at: hq, as: anna@example.com, path: '${ "/work-items/\(.question)/complete" }', body: { choice: approve } }
-      - { play: visitor-phone, until: '${ .pass }' }
-  - name: park
-    title: Park
-    text: The pass is on her phone. She shows it at the barrier of the car park.
-    do: [ set: { reader: hq/qr-parking, place: car-park }, play: pass ]
+      - { play: visitor-phone, until: '${ .is_let_in }' }
   - name: enter
     title: Enter
-    text: The car is parked. The same pass opens the turnstile.
+    text: Now her pass also opens the turnstile.
     do: [ set: { reader: hq/qr-turnstile-1, place: entrance }, play: pass ]
   - name: room
     title: Open the room
@@ -93,7 +94,7 @@ view:
   strip: ${ .strip }
   proof: ${ .proof }
   visit: >-
-    ${ { id: .case, page, state: .visit.data.state, has_id: (.visit.data.journey.id_check != null), has_pass: (.pass != null) } }
+    ${ { id: .case, page, state: .visit.data.state, has_id: (.visit.data.journey.id_check != null), has_pass: .is_let_in } }
 
 abandon:
   - fault: restore

@@ -6,10 +6,10 @@ use spalla_broker::clock;
 use spalla_history::readings::{MINUTES_PER_DAY, Readings, TailRow};
 use spalla_shared::id::{DeviceId, NodeId};
 use spalla_shared::time::Timestamp;
+use spalla_shared::time::signed::MINUTE_MS;
 use std::f64::consts::TAU;
 
 pub const SENSOR: &str = "plant/temperature-2";
-const MINUTE_MS: i64 = 60_000;
 /// Covers the work between two jumps of the clock, for which the sensor is not asked.
 const MINUTES_AHEAD: i64 = 2;
 const SET_POINT_CELSIUS: f64 = 4.2;

@@ -302,7 +302,10 @@ impl Visitors {
         // The status comes with the whole trace, so a patient visitor asks rarely.
         let status_interval = plan.time_max / STATUS_POLLS_MAX;
         let code = loop {
-            if let Some(code) = code_rx.borrow_and_update().clone() {
+            let received = code_rx.borrow_and_update().clone();
+            if let Some(code) = received
+                && !self.awaits_admission(id).await
+            {
                 break code;
             }
             tokio::select! {
@@ -378,6 +381,12 @@ impl Visitors {
             tokio::time::sleep(poll_interval(since)).await;
         }
         None
+    }
+
+    /// Until then, a pass opens only the car park.
+    async fn awaits_admission(&self, id: &str) -> bool {
+        let shown = self.environment.api.at(HQ).call(ShowVisit { id: id.into() }).await;
+        shown.is_ok_and(|visit| visit.data.journey.is_some_and(|journey| !journey.admitted))
     }
 
     async fn final_status(&self, instance: &str) -> Option<String> {

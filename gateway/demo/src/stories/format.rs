@@ -98,7 +98,8 @@ pub enum Call {
     Play(String),
     /// Moves a clock that is in the past forward to this time, in Unix seconds, and at most to the present.
     Clock(f64),
-    /// The gateway of the cold store gets its readings from now until this time, in Unix seconds. The result is the last one.
+    /// The gateway of the cold store gets its readings from now until this time, in Unix seconds, and at most until the present. The
+    /// result is the last one.
     #[serde(rename = "cold-store")]
     ColdStore { until: f64, door_closed_at: Option<f64> },
     /// Milliseconds.

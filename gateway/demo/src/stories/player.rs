@@ -125,7 +125,7 @@ impl Player {
             Call::Stairs(pass) => return Ok(json!(self.environment.stairs.present(STAIRS_DOOR, &pass))),
             Call::File(path) => return Ok(json!(assets::text(&path)?)),
             Call::ColdStore { until, door_closed_at } => {
-                let until = to_timestamp(until);
+                let until = to_timestamp(until).min(Timestamp(jiff::Timestamp::now().as_millisecond()));
                 let door_closed_at = door_closed_at.map(to_timestamp);
                 cold_store::record(&self.environment, until, door_closed_at).await?;
                 return Ok(json!(cold_store::temperature(until, door_closed_at)));

@@ -10,8 +10,10 @@ do:
         order: ${ "PO-\(1000 + .number)" }
         supplier: ${ [ "Jena Glass", "Nordic Coatings", "Baltic Freight" ][.number % 3] }
         kg: ${ 24000 - .number * 37 % 13 * 45 }
-  - { set: { time: '${ .midnight + 9 * 3600 + .wait * 1500 }' }, do: [ play: jump ] }
-  - state: { device: plant/temperature-2, property: temperature, value: '${ 19.5 + .wait / 10 }' }
+  - set: { time: '${ .midnight + 9 * 3600 + .wait * 1500 }' }
+  # The cold store is above its limit from 25 minutes before its door is closed, until 12 minutes after that.
+  - { if: '${ .leaves_door_open }', set: { door_closed_at: '${ .time + 25 * 60 }' } }
+  - play: jump
   - request:
       at: hq
       as: rita@example.com
@@ -59,8 +61,8 @@ do:
           instrument: ${ [ "Microscope", "Binoculars", "Camera lens" ][.repair % 3] }
           customer: ${ [ "City Clinic", "Harbour Pilots", "Studio Nord", "Forest School", "Bird Watch" ][.repair % 5] }
     until: true
-  - { set: { time: '${ $now + 1200 + .wait * 120 }' }, do: [ play: jump ] }
-  - state: { device: plant/temperature-2, property: temperature, value: '${ 21 + .wait / 5 }' }
+  - set: { time: '${ if .leaves_door_open then .door_closed_at + 12 * 60 else $now + 1200 + .wait * 120 end }' }
+  - play: jump
   - play: lorry-unload
   - play: lorry-leave
   - request: { at: hq, as: rita@example.com, path: '${ "/visits/\(.invited.data.id)/check-out" }', body: { returns: false } }
