@@ -110,6 +110,9 @@ async fn passages_are_for_the_guards_of_the_building(api: &Api) {
     assert_eq!((first.total, rest.next, first.data[1].rule.as_ref().map(|rule| &*rule.title)), (3, None, Some("Research")));
     for (query, expected) in [
         (PassageQuery { person: Some("ben".into()), ..PassageQuery::default() }, 1),
+        (PassageQuery { search: Some("arndt".into()), ..at_door.clone() }, 1),
+        (PassageQuery { search: Some("n".into()), ..at_door.clone() }, 2),
+        (PassageQuery { search: Some("n".into()), limit: Some(1), ..at_door.clone() }, 1),
         (PassageQuery { badge: first.data[1].badge.clone(), ..PassageQuery::default() }, 1),
         (PassageQuery { granted: Some(false), from: Some("2020-01-01T00:00".into()), ..at_door.clone() }, 2),
         (PassageQuery { until: Some("2020-01-01T00:00".into()), ..at_door.clone() }, 0),

@@ -74,6 +74,8 @@ async fn render(client: &Client, template: &str, mut values: Value) -> Result<Re
     let buildings = titles::buildings(client).await?;
     me["shown_emergencies"] = json!(emergencies::rows(&buildings, &caller));
     values["titles"] = json!(titles::by_id(&buildings));
+    // Its buildings are in many zones, so times are those of the reader.
+    values["names_zone"] = json!(true);
     if let Some(zone) = &client.browser_zone {
         values["zone"] = json!(zone);
     }

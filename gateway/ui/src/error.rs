@@ -30,7 +30,7 @@ impl ApiRefusal {
     pub fn problem(&self) -> Value {
         let refused = self.details["fields"].as_array().into_iter().flatten().filter(|one| one["reason"] != "unknown");
         let fields: Map<_, _> = refused.filter_map(|one| Some((one["field"].as_str()?.to_owned(), one["reason"].clone()))).collect();
-        json!({ "message": self.message, "code": self.code.name(), "fields": fields })
+        json!({ "message": self.message, "code": self.code.name(), "fields": fields, "sites_elsewhere": self.sites_elsewhere() })
     }
 }
 

@@ -98,7 +98,10 @@ fn load() -> Environment<'static> {
     });
     environment.add_filter("sentence", move |state: &State, record: Value, names: Value| words.sentence(&language(state), &record, &names));
     environment.add_filter("detail", |state: &State, value: Value| detail(&value, &calendar(state)));
-    environment.add_filter("work_text", |state: &State, title: &str| crate::work::work_titles::translate(&language(state), title));
+    environment.add_filter("work_text", |state: &State, title: &str| {
+        calendar(state).rewrite(&crate::work::work_titles::translate(&language(state), title))
+    });
+    environment.add_filter("field_text", |state: &State, text: &str| calendar(state).rewrite(text));
     environment.add_filter("problem_text", |state: &State, problem: Value| write_problem(state, &problem).map(|(text, _)| text));
     environment.add_filter("problem_step", |state: &State, problem: Value| write_problem(state, &problem).map(|(_, step)| step));
     environment.add_filter("id_in", spalla_api::records::names::id_in);
@@ -123,9 +126,20 @@ fn write_problem(state: &State, problem: &Value) -> Result<(String, String), Err
 
 /// A value in the data of a record, as people read it: lists without brackets, and times as those of the building.
 fn detail(value: &Value, calendar: &Calendar) -> String {
+    let is_instant = |value: &Value| value.as_str().is_some_and(|text| text.parse::<jiff::Timestamp>().is_ok());
     match value.kind() {
         ValueKind::Seq => value.try_iter().into_iter().flatten().map(|part| detail(&part, calendar)).collect::<Vec<_>>().join(", "),
-        ValueKind::String if value.as_str().is_some_and(|text| text.parse::<jiff::Timestamp>().is_ok()) => calendar.day_time(value),
+        ValueKind::String if is_instant(value) => calendar.day_time(value),
+        ValueKind::String => calendar.rewrite(value.as_str().unwrap_or_default()),
+        ValueKind::Map => {
+            let part = |key: &Value| value.get_item(key).unwrap_or_default();
+            let ends = ["from", "until"].map(|key| part(&Value::from(key)));
+            if value.len() == Some(2) && ends.iter().all(is_instant) {
+                return calendar.period(&ends[0], &ends[1], false);
+            }
+            let parts = value.try_iter().into_iter().flatten().map(|key| format!("{key}: {}", detail(&part(&key), calendar)));
+            parts.collect::<Vec<_>>().join(", ")
+        }
         _ => value.to_string(),
     }
 }
@@ -182,11 +196,13 @@ fn calendar(state: &State) -> Calendar {
     calendar_in(state, &zone(state))
 }
 
-/// What a template shows with `is_lasting` is printed or saved.
+/// What a template shows with `is_lasting` is printed or saved. With `names_zone`, each time has its zone.
 fn calendar_in(state: &State, zone: &str) -> Calendar {
     let locale = state.lookup("locale").and_then(|locale| locale.as_str().map(str::to_owned));
+    let is_set = |name: &str| state.lookup(name).is_some_and(|value| value.is_true());
     let calendar = Calendar::new(&locale.unwrap_or_else(|| language(state)), zone);
-    if state.lookup("is_lasting").is_some_and(|is_lasting| is_lasting.is_true()) { calendar.lasting() } else { calendar }
+    let calendar = if is_set("names_zone") { calendar.naming_zone() } else { calendar };
+    if is_set("is_lasting") { calendar.lasting() } else { calendar }
 }
 
 /// A time in the zone of the building `site`, which need not be that of the page.
@@ -292,6 +308,8 @@ mod tests {
         let shown = |value: Value| detail(&value, &Calendar::new("en", "Europe/Berlin").lasting());
         assert_eq!(shown(Value::from(vec!["hq/door-1", "hq/door-2"])), "hq/door-1, hq/door-2");
         assert_eq!(shown(Value::from("2026-07-01T22:30:00Z")), "Thu 2 Jul 2026, 00:30");
+        let slot = serde_json::json!([{ "slot": { "from": "2026-07-01T06:00:00Z", "until": "2026-07-01T07:00:00Z" } }, "2026-07-02"]);
+        assert_eq!(shown(Value::from(Serde(slot))), "slot: Wed 1 Jul 2026, 08:00 – 09:00, 2 Jul 2026");
         assert_eq!((shown(Value::from("10:30")), shown(Value::from(3))), ("10:30".into(), "3".into()));
     }
 }

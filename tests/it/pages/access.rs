@@ -73,6 +73,7 @@ async fn rules_are_saved_only_as_previewed_and_nothing_typed_is_lost() {
     let offline = olga.submit("/doors/hq/front", "/doors/hq/front/hold", &[("minutes", "30"), ("hold_reason", "Piano")]).await.text;
     assert!(offline.contains("it is offline") && offline.contains("value=\"Piano\""), "{offline}");
     super::concurrent_edits::no_form_undoes_what_was_saved_meanwhile(&olga).await;
+    a_rule_names_the_policy_that_voids_it(&olga).await;
     card_formats_and_pins_are_set_in_forms(api, &emil).await;
 }
 
@@ -102,4 +103,19 @@ async fn card_formats_and_pins_are_set_in_forms(api: &Api, emil: &Browser) {
     assert_eq!(emil.submit(reader, reader, &[]).await.location, "/devices/hq/keypad?done=settings-pending");
     assert_eq!(emil.submit(site, site, &[]).await.location, "/settings/buildings/hq?done=settings-pending");
     assert!(emil.page(reader).await.contains("value=\"yes\" checked"));
+}
+
+async fn a_rule_names_the_policy_that_voids_it(olga: &Browser) {
+    let policy = |doors: &str| {
+        format!(
+            "{{ kind: policy, name: brief, title: One day at most, mode: enforce, applies_to: {{ actions: [ grant ], doors: [ '{doors}' ] }}, \
+            require: {{ maximum_validity: PT24H }} }}"
+        )
+    };
+    olga.api.declare(&policy("hq/back*")).await;
+    assert!(!olga.page("/access").await.contains("One day at most"), "the rule has no door of the policy");
+    olga.api.declare(&policy("hq/*")).await;
+    assert!(between(&olga.page("/access").await, "id=\"rules\"", "</section>").contains("One day at most"));
+    assert!(super::unescape(&olga.page("/access/doors/hq/front/history").await).contains("hq/*"), "a pattern is shown whole");
+    olga.api.declare(&policy("hq/back*")).await;
 }

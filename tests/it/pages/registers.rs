@@ -122,7 +122,9 @@ async fn a_stopped_entry_is_corrected_and_tried_again(sven: &Browser, mia: &Brow
     let (old_revision, old_form) = (hidden(&sven.page(&go_on).await, "revision"), sven.page(&correct).await);
     assert!(sven.submit(&go_on, &go_on, &[("reason", " ")]).await.text.contains("id=\"reason-hint\">Please fill this in."));
     repair(sven, entry, "go-on", &[("reason", "It is here")]).await;
-    assert!(shows(mia, entry, "This has stopped").await.contains("Who can repair it: Stores."));
+    let stopped = shows(mia, entry, "This has stopped").await;
+    assert!(stopped.contains("Who can repair it: Stores.") && !stopped.contains("multiplied"), "{stopped}");
+    assert!(between(&sven.page(entry).await, "class=\"technical\"", "</details>").contains("multiplied"), "its owner can read the error");
     assert!(mia.page("/registers/repair").await.contains("entry-card bad") && mia.page("/registers").await.contains("1 stopped"));
     let second_tab = sven.submit(&go_on, &go_on, &[("reason", "It is here"), ("revision", &old_revision)]).await.text;
     assert!(second_tab.contains("has changed meanwhile") && second_tab.contains("value=\"It is here\""), "{second_tab}");

@@ -4,7 +4,7 @@ use super::{Browser, between};
 use crate::PROGRAM;
 use serde_json::{Value, json};
 use spalla_broker::client::Version;
-use spalla_tests::{Device, Mesh, until};
+use spalla_tests::{Api, Device, Mesh, until};
 
 const PEOPLE: &str = "
 { kind: person, id: ada, roles: [ author ] }
@@ -55,6 +55,7 @@ async fn an_author_changes_a_flow_and_an_engineer_tests_a_device() {
     a_draft_is_checked_and_gets_a_scenario(&ada).await;
     api.declare(USED_BY_A_DRAFT).await;
     a_draft_is_tried_with_the_connections_registers_and_flows_of_the_mesh(&ada).await;
+    a_copy_takes_the_register_and_the_settings_of_a_ready_flow(&ada, api).await;
     a_device_is_renamed_and_keeps_its_login(&emil).await;
     a_test_opens_nothing_without_the_permission_or_in_a_lockdown(&emil, &olga, &mut lock).await;
     let sensor = Device::connect(&mesh.add_device(0, "air", "temperature-sensor").await, Version::V5).await;
@@ -114,6 +115,33 @@ async fn a_draft_is_tried_with_the_connections_registers_and_flows_of_the_mesh(a
         let played = answer(ada, "/flows/test", &[("text", LOAD), ("scenarios", scenario), ("faults", "yes")]).await;
         assert!(played["data"][0]["ok"] == true && played["data"][0]["faults"]["failures"] == json!([]), "{played}");
     }
+}
+
+async fn a_copy_takes_the_register_and_the_settings_of_a_ready_flow(ada: &Browser, api: &Api) {
+    let everywhere = "{ kind: settings, flow: spalla/key-loan, enabled: false, starters: [ guard ] }";
+    let at_hq = "{ kind: settings, flow: spalla/key-loan, site: hq, enabled: true, values: { reception: guard } }";
+    api.declare(&[everywhere, at_hq].join("\n---\n")).await;
+    let is_current = async |flow: &str| api.get(&format!("/flows?flow={flow}")).await.data()[0]["current"] == true;
+    let form = "/flows/edit?from=spalla%2Fkey-loan";
+    assert!(super::unescape(&ada.page(form).await).contains("name=\"replaces\" value=\"spalla/key-loan\""));
+    let ready = api.get("/library/spalla%2Fkey-loan").await.data()["text"].as_str().expect("YAML").to_owned();
+    let copy = ready.replace("namespace: spalla", "namespace: it");
+    let deploy = async |text: &str, replaces: &str| {
+        ada.submit(form, "/flows/edit", &[("text", text), ("replaces", replaces), ("deploy", "yes")]).await
+    };
+
+    assert!(deploy(&copy, "").await.text.contains("takes the place of") && is_current("spalla/key-loan").await, "it is announced first");
+    let refused = deploy(&copy.replace("samePerson ]", "noField ]"), "spalla/key-loan").await.text;
+    assert!(refused.contains("role=\"alert\"") && is_current("spalla/key-loan").await, "a refused copy replaces nothing: {refused}");
+    assert_eq!(deploy(&copy, "spalla/key-loan").await.location, "/flows?done=flow-deployed");
+    assert!(is_current("it/key-loan").await && !is_current("spalla/key-loan").await);
+    for (name, settings) in [("key-loan", everywhere), ("key-loan@hq", at_hq)] {
+        let mut copied = api.get(&format!("/resources/settings/it%2F{name}")).await.data().clone();
+        copied["flow"] = json!("spalla/key-loan");
+        assert_eq!(&copied, api.get(&format!("/resources/settings/spalla%2F{name}")).await.data(), "{settings}");
+    }
+    let version = api.get("/flows?flow=it/key-loan").await.data()[0]["version"].as_str().expect("a version").to_owned();
+    assert_eq!(api.get(&format!("/flows/it/key-loan/{version}/source")).await.data()["text"], copy, "its comments are kept");
 }
 
 async fn a_device_is_renamed_and_keeps_its_login(emil: &Browser) {

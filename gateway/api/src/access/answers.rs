@@ -234,6 +234,8 @@ pub struct PassageQuery {
     pub site: Option<String>,
     /// Id of a person.
     pub person: Option<String>,
+    /// Part of the name or id of a person or a visitor. A page can then be short though it has a `next`, and `total` counts only it.
+    pub search: Option<String>,
     /// The number of a card as lists of people write it, or a number plate. It need not belong to anybody.
     pub card: Option<String>,
     /// A badge as records name it, or the id of a credential.

@@ -297,7 +297,8 @@ impl When {
 async fn passages(client: &Client, args: PassageArgs, json: bool) -> Result<()> {
     let PassageArgs { door, site, person, card, badge, refused, from, until, limit, after } = args;
     let granted = refused.then_some(false);
-    let query = PassageQuery { door, site, person, card, badge, granted, from, until, count: None, limit: Some(limit), after };
+    let query =
+        PassageQuery { door, site, person, card, badge, granted, from, until, limit: Some(limit), after, ..PassageQuery::default() };
     let columns: [Column<PassageRow>; 8] = [
         ("TIME", |row| cell(&row.at)),
         ("DOOR", |row| cell(&row.door.id)),

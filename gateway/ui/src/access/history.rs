@@ -24,7 +24,9 @@ struct Question {
     from: String,
     until: String,
     search: String,
+    /// In the list of people.
     after: Option<String>,
+    passages_after: Option<String>,
 }
 
 async fn show(client: Client, Path((site, name)): Path<(String, String)>, Query(asked): Query<Question>) -> Result<Response, PageError> {
@@ -47,6 +49,8 @@ async fn show(client: Client, Path((site, name)): Path<(String, String)>, Query(
         door: Some(door.clone()),
         from: Some(history.period.from.to_string()),
         until: Some(history.period.until.to_string()),
+        search: given(&asked.search),
+        after: asked.passages_after.clone(),
         count: Some(false),
         ..PassageQuery::default()
     };

@@ -2,7 +2,8 @@
 
 use crate::client::Client;
 use crate::error::ApiRefusal;
-use crate::flows::flow_text;
+use crate::flows::predecessor::Predecessor;
+use crate::flows::{flow_text, versions};
 use crate::words::translations;
 use crate::{PageError, Ui, assets, segment, settings};
 use axum::extract::{Form, Query};
@@ -53,6 +54,8 @@ struct Draft {
     flow: String,
     /// The newest version of this flow at that time.
     newest: String,
+    /// The [`Predecessor`] that the page has named.
+    replaces: String,
     /// Deploy, not only check.
     deploy: String,
     /// What the change is for.
@@ -106,15 +109,6 @@ async fn source(client: &Client, flow: &str) -> Result<FlowSource, ApiRefusal> {
     Ok(FlowSource { text: spalla_shared::yaml::text(&settings::document(client, "flow", flow).await?), is_original: false })
 }
 
-/// Newest first.
-async fn versions(client: &Client, name: &str) -> Result<Vec<FlowRow>, ApiRefusal> {
-    let mut versions = client.call(ListFlows { query: FlowQuery { flow: Some(name.into()), ..FlowQuery::default() } }).await?.data;
-    // Release 0.1.0 returns all flows.
-    versions.retain(|row| format!("{}/{}", row.namespace, row.name) == name);
-    versions.sort_by_key(|row| std::cmp::Reverse(flow_text::rank(&row.version)));
-    Ok(versions)
-}
-
 /// `more`: further values for the template.
 async fn page(client: &Client, draft: &Draft, more: Value) -> Result<Response, PageError> {
     let versions = match draft.opened() {
@@ -125,7 +119,9 @@ async fn page(client: &Client, draft: &Draft, more: Value) -> Result<Response, P
     let parsed = spalla_shared::flow::document::read(&draft.text).map(|source| Value::from(&source.value)).unwrap_or_default();
     let parts: Vec<String> = draft.flow.split(['/', ':']).map(segment).collect();
     let title = opened.and_then(|row| row.title.clone()).or_else(|| flow_text::head(&draft.text, "title"));
+    let predecessor = Predecessor::find(client, &draft.text).await?;
     let mut values = json!({
+        "predecessor": predecessor,
         "text": draft.text, "reason": draft.reason, "opened": opened, "name": draft.opened(), "versions": versions, "heading": title,
         "picture": opened.map(|_| format!("/api/v1/flows/{}/diagram", parts.join("/"))), "is_copy": false, "is_rewritten": false,
         "is_started_by_event": !parsed["schedule"]["on"].is_null(),
@@ -239,7 +235,31 @@ async fn deploy(client: Client, Form(draft): Form<Draft>) -> Result<Response, Pa
     }
     let reason = if is_check { String::new() } else { draft.reason.trim().to_owned() };
     let query = ApplyQuery { dry_run: is_check, reason, ..ApplyQuery::default() };
-    let mut message = match client.call(ApplyResources { query, body: Yaml(release.text) }).await {
+    let mut text = release.text;
+    let mut replaced = None;
+    if let Some(predecessor) = Predecessor::find(&client, &text).await?
+        && client.call(CheckFlow { query: FlowCheckQuery::default(), body: Yaml(text.clone()) }).await?.data.ok
+    {
+        // A dry run is refused while the predecessor is enabled.
+        if is_check || predecessor.name != draft.replaces {
+            return page(&client, &draft, json!({ "notice": "flow-checked", "is_unsaved": true })).await;
+        }
+        if versions.is_empty() {
+            text = predecessor.add_settings(&client, &text).await?;
+        }
+        if !predecessor.switch(&client, "disable").await? {
+            let problem = translations::text(&client.language, "flow-replace-pending", &[]);
+            return page(&client, &draft, json!({ "problem": problem, "is_unsaved": true })).await;
+        }
+        replaced = Some(predecessor);
+    }
+    let applied = client.call(ApplyResources { query, body: Yaml(text) }).await;
+    // After a timeout the draft may be deployed, and two flows must not run for one register.
+    let is_refused = applied.as_ref().is_err_and(|refusal| refusal.code != ErrorCode::UnknownOutcome);
+    if is_refused && let Some(predecessor) = replaced {
+        predecessor.switch(&client, "enable").await?;
+    }
+    let mut message = match applied {
         // Four-eyes control: somebody else decides.
         Ok(result) if settings::is_pending(&result.data) => return Ok(Redirect::to("/flows?done=settings-pending").into_response()),
         Ok(_) if !is_check => return Ok(Redirect::to("/flows?done=flow-deployed").into_response()),

@@ -6,6 +6,7 @@ pub mod flow_start;
 pub mod flow_steps;
 pub mod flow_text;
 pub mod library;
+mod predecessor;
 
 use crate::client::Client;
 use crate::error::ApiRefusal;
@@ -32,6 +33,15 @@ async fn list(client: Client) -> Result<Response, PageError> {
     let newer =
         client.call_if_served(ListLibrary { query }).await?.map_or(0, |newer| newer.data.iter().filter(|item| !item.is_kept).count());
     client.page("pages/flows.html", json!({ "newer": newer, "flows": flows, "incidents": incidents, "pending": pending })).await
+}
+
+/// Newest first.
+async fn versions(client: &Client, name: &str) -> Result<Vec<FlowRow>, ApiRefusal> {
+    let mut versions = client.call(ListFlows { query: FlowQuery { flow: Some(name.into()), ..FlowQuery::default() } }).await?.data;
+    // Release 0.1.0 returns all flows.
+    versions.retain(|row| format!("{}/{}", row.namespace, row.name) == name);
+    versions.sort_by_key(|row| std::cmp::Reverse(flow_text::rank(&row.version)));
+    Ok(versions)
 }
 
 /// The version in use, or else the newest one, with the runs of all versions.

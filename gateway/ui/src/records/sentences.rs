@@ -265,7 +265,7 @@ mod tests {
             ("effect.failed", "node:1", "hq/gate", jammed, "Gate: Did not open. The lock reported “jammed”."),
             ("note", &*flow, ID, json!({ "text": "evacuation closed" }), "Noted: evacuation closed"),
             ("instance.started", "user:anna", ID, json!({ "flow": "spalla/visitor:1.0.0" }), "Anna Host started “Visitor”"),
-            ("resource.deployed", "local:3", "device hq/door-1", json!({}), "The command line of gateway 3 saved Main entrance"),
+            ("resource.deployed", "local:3", "device hq/door-1", json!({}), "Gateway 3 (command line) saved Main entrance"),
         ] {
             let record = Value::from(Serde(json!({ "action": action, "actor": actor, "subject": subject, "data": data })));
             assert_eq!(words.sentence("en", &record, &names), expected);

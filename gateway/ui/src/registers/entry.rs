@@ -60,6 +60,7 @@ async fn pass(client: Client, Path(id): Path<String>) -> Result<Response, PageEr
     let origin = site.and_then(|site| site.gateway).or_else(|| client.origin());
     let link = origin.map(|origin| format!("{}{}", origin.trim_end_matches('/'), opened.address()));
     let mut values = opened.values();
+    values["is_lasting"] = json!(true);
     values["code"] = json!(link.as_deref().and_then(qr::picture));
     client.page("pages/entry_pass.html", values).await
 }

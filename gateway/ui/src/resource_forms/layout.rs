@@ -53,7 +53,7 @@ impl Layout {
             Subject::Printers => printer(title(), sites(client).await?),
             Subject::Monitors => {
                 let series = client.all(|after| ListSeries { query: PageQuery { limit: Some(ROWS_PER_REQUEST), after } }).await?.data;
-                monitor::sections(title(), &series, role_choices(client, "").await?)
+                monitor::sections(title(), &series, &sites(client).await?, role_choices(client, "").await?)
             }
             Subject::Registers => register::sections(title(), &role_choices(client, "").await?, stages(client, form).await),
             Subject::VisitKinds => visit_kind::sections(title(), choices_of_visit_kind(client).await?),

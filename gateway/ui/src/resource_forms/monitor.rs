@@ -4,21 +4,22 @@ use super::field::Control::{Check, Select, Text};
 use super::field::{Choice, Field, set};
 use serde_json::{Value, json};
 use spalla_api::devices::monitors::SeriesName;
+use spalla_shared::diagram::sentence_case;
 use spalla_shared::resource::monitor::Operator;
 
 const TABLES: [(&str, &str); 2] = [("/when", "reading"), ("/keep/also", "other")];
 
-pub fn sections(title: Field, series: &[SeriesName], roles: Vec<Choice>) -> Vec<(&'static str, Vec<Field>)> {
+pub fn sections(title: Field, series: &[SeriesName], sites: &[Choice], roles: Vec<Choice>) -> Vec<(&'static str, Vec<Field>)> {
     let has_several_sites = series.windows(2).any(|pair| pair[0].device.site() != pair[1].device.site());
     let readings = || {
         series.iter().map(|series| {
             let unit = series.unit.as_ref().map(|unit| format!(" ({unit})")).unwrap_or_default();
+            let name = series.device.site();
+            let title = sites.iter().find(|site| site.value == name.as_str()).and_then(|site| site.label.as_deref());
+            let site = if has_several_sites { format!("{}: ", title.unwrap_or(name.as_str())) } else { String::new() };
             let is_titled = series.device_title != series.device.as_str();
-            let site = if has_several_sites && is_titled { format!("{}: ", series.device.site()) } else { String::new() };
-            Choice::titled(
-                format!("{}/{}", series.device, series.property),
-                format!("{site}{}, {}{unit}", series.device_title, series.property),
-            )
+            let device = if is_titled { series.device_title.clone() } else { sentence_case(series.device.name()) };
+            Choice::titled(format!("{}/{}", series.device, series.property), format!("{site}{device}, {}{unit}", series.property))
         })
     };
     let duration = |pointer, choices: &[&str]| Field::at(pointer, Select).one_of("form-duration-", choices);

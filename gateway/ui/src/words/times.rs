@@ -24,6 +24,9 @@ const REGIONS_OF_ZONES: [(&str, &str); 6] = [
     ("Asia/Kolkata", "IN"),
 ];
 
+const DAY_SHAPE: &str = "0000-00-00";
+const TIME_SHAPES: [&str; 2] = ["0000-00-00 00:00:00", "0000-00-00 00:00"];
+
 static WORDS: LazyLock<Words> = LazyLock::new(|| Words::about("dates.ftl"));
 
 /// Writes times for one reader. A time is an RFC 3339 text, milliseconds since 1970, or a local date such as `2027-01-04`; anything else
@@ -35,6 +38,7 @@ pub struct Calendar {
     zone: TimeZone,
     /// `None`: the text may be read on another day.
     today: Option<Date>,
+    names_zone: bool,
 }
 
 impl Calendar {
@@ -48,6 +52,7 @@ impl Calendar {
             is_month_first: MONTH_FIRST_REGIONS.contains(&region),
             today: Some(Timestamp::now().to_zoned(zone.clone()).date()),
             zone,
+            names_zone: false,
         }
     }
 
@@ -61,6 +66,12 @@ impl Calendar {
     #[must_use]
     pub fn lasting(self) -> Self {
         Self { today: None, ..self }
+    }
+
+    /// For a page whose zone is that of no building: `14:30 CET`.
+    #[must_use]
+    pub fn naming_zone(self) -> Self {
+        Self { names_zone: true, ..self }
     }
 
     /// `14:30` or `2:30 pm`. It also takes an hour without a day, as schedules have them: from `00:00` to `24:00`.
@@ -94,7 +105,7 @@ impl Calendar {
     /// As [`Self::day_time`], with the abbreviation of the zone if the clocks of the page show another time: `21:12 GMT`.
     pub fn day_time_beside(&self, at: &Value, page_zone: &str) -> String {
         match local(at, &self.zone) {
-            Some(own) if own.offset() != find_zone(page_zone).to_offset(own.timestamp()) => {
+            Some(own) if !self.names_zone && own.offset() != find_zone(page_zone).to_offset(own.timestamp()) => {
                 format!("{} {}", self.day_time(at), own.strftime("%Z"))
             }
             _ => self.day_time(at),
@@ -115,8 +126,26 @@ impl Calendar {
         }
     }
 
+    /// The API writes the values of fields as it reads them: `2027-01-04` and `2027-01-04 14:30 - 2027-01-04 16:00`, in the time of their
+    /// building. Labels of entries and titles of work items contain them. A day is rewritten only if it is the whole text.
+    pub fn rewrite(&self, text: &str) -> String {
+        if text.len() == DAY_SHAPE.len() && has_shape(text, DAY_SHAPE) && text.parse::<Date>().is_ok() {
+            return self.date(&text.into());
+        }
+        let mut written = String::new();
+        let mut rest = text;
+        while let Some((start, (from, after))) = rest.char_indices().find_map(|(start, _)| Some((start, split_time(&rest[start..])?))) {
+            let until = after.strip_prefix(" - ").and_then(split_time);
+            written.push_str(&rest[..start]);
+            written.push_str(&self.period(&from.into(), &until.map_or("", |(until, _)| until).into(), false));
+            rest = until.map_or(after, |(_, after)| after);
+        }
+        written + rest
+    }
+
     fn write_time(&self, at: &Zoned) -> String {
-        at.strftime(if self.has_twelve_hours { "%-I:%M %P" } else { "%H:%M" }).to_string()
+        let time = at.strftime(if self.has_twelve_hours { "%-I:%M %P" } else { "%H:%M" });
+        if self.names_zone { format!("{time} {}", at.strftime("%Z")) } else { time.to_string() }
     }
 
     fn write_hour(&self, hour: &str) -> Option<String> {
@@ -211,6 +240,19 @@ fn local(at: &Value, zone: &TimeZone) -> Option<Zoned> {
     }
 }
 
+/// The local time at the start of `text`, and the rest. One with an offset occurs twice in its night, and stays as it is.
+fn split_time(text: &str) -> Option<(&str, &str)> {
+    let shape = TIME_SHAPES.into_iter().find(|shape| has_shape(text, shape))?;
+    let (time, rest) = text.split_at(shape.len());
+    (time.parse::<DateTime>().is_ok() && !rest.starts_with(['+', '-'])).then_some((time, rest))
+}
+
+/// Whether `text` begins as `shape` does, in which `0` is any digit.
+fn has_shape(text: &str, shape: &str) -> bool {
+    let fits = |(own, wanted): (u8, u8)| if wanted == b'0' { own.is_ascii_digit() } else { own == wanted };
+    text.len() >= shape.len() && text.bytes().zip(shape.bytes()).all(fits)
+}
+
 /// UTC if the zone is unknown.
 fn find_zone(name: &str) -> TimeZone {
     TimeZone::get(name).unwrap_or(TimeZone::UTC)
@@ -270,6 +312,29 @@ mod tests {
         assert_eq!(Calendar::of_building("de", "Europe/Berlin").day_time(&at), "Sa., 9. Jan. 2027, 19:05");
         let now = Value::from(Timestamp::now().as_millisecond());
         assert!(!Calendar::of_building("en", "UTC").period(&now, &now, false).contains("Today"));
+    }
+
+    #[test]
+    fn the_texts_of_fields_are_written_in_the_way_of_the_reader() {
+        let chicago = calendar("en-US", "America/Chicago");
+        for (text, expected) in [
+            ("2027-01-04", "Jan 4, 2027"),
+            ("2027-01-09 14:30", "Today, 2:30 pm"),
+            ("2027-01-10 08:00 - 2027-01-10 09:30", "Tomorrow, 8:00 am – 9:30 am"),
+            ("MÜ-S 2 (2027-01-04 08:00:05), 2027-01-05 09:00", "MÜ-S 2 (Mon, Jan 4, 8:00 am), Tue, Jan 5, 9:00 am"),
+        ] {
+            assert_eq!(chicago.rewrite(text), expected);
+        }
+        for other in ["20270104", "Batch 2027-01-04", "2027-13-45", "2027-01-04 25:00", "2026-11-01 01:30-05:00", ""] {
+            assert_eq!(chicago.rewrite(other), other);
+        }
+    }
+
+    #[test]
+    fn a_page_of_no_building_names_the_zone_of_each_time() {
+        let berlin = calendar("en", "Europe/Berlin").naming_zone();
+        assert_eq!(berlin.day_time(&Value::from("2027-01-09T13:30:00Z")), "14:30 CET");
+        assert_eq!(berlin.day_time_beside(&Value::from("2026-07-01T10:00:00Z"), "UTC"), "Wed 1 Jul 2026, 12:00 CEST");
     }
 
     #[test]

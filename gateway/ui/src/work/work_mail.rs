@@ -22,6 +22,8 @@ pub fn write(draft: &WorkDraft) -> (String, String, String) {
         None if draft.is_change => (say("work-mail-change"), say("work-mail-hint"), say("work-mail-link")),
         None => (work_titles::translate(language, draft.title), say("work-mail-hint"), say("work-mail-link")),
     };
+    let calendar = Calendar::of_building(language, draft.time_zone);
+    let title = calendar.rewrite(&title);
     let title = match draft.late_minutes {
         Some(minutes) => format!("{title} ({})", words(language, "alarm-late-by", &[("minutes", minutes.to_string())])),
         None => title,
@@ -34,7 +36,7 @@ pub fn write(draft: &WorkDraft) -> (String, String, String) {
         Some(at) => {
             let title = [shortened(&title)].into_iter().chain(building.map(str::to_owned)).collect::<Vec<_>>().join(", ");
             let key = if draft.is_overdue { "message-alarm-overdue" } else { "message-alarm" };
-            words(language, key, &[("time", Calendar::of_building(language, draft.time_zone).time(&at.into())), ("title", title)])
+            words(language, key, &[("time", calendar.time(&at.into())), ("title", title)])
         }
         None => words(language, subject, &[("title", shortened(&title))]),
     };

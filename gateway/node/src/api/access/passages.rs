@@ -9,7 +9,7 @@ use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
 use spalla_api::access::answers::{ListPassages, PassageQuery, PassageRow};
 use spalla_api::stored_sentences::read_opening_note;
-use spalla_api::{ApiError, Page};
+use spalla_api::{ApiError, PAGE_LEN_MAX, Page};
 use spalla_engine::State;
 use spalla_engine::core::permission::{Place, Sites};
 use spalla_engine::people::badges::lookup;
@@ -24,6 +24,8 @@ use std::collections::VecDeque;
 
 /// The result of an opening is looked for among this many results of the door's commands after the decision.
 const RESULTS_MAX: u32 = 16;
+/// One request with a search reads this many full pages, so that a rare name does not occupy the history for long.
+const SEARCHED_PAGES_MAX: usize = 10;
 
 pub fn routes() -> Routes {
     Routes::default().serve(list)
@@ -43,7 +45,31 @@ async fn list(app: App, principal: Principal, ListPassages { query }: ListPassag
     find(&app, &principal, &query).await
 }
 
+/// Records have ids and no names, so a search reads the passages.
 pub(super) async fn find(app: &App, principal: &Principal, query: &PassageQuery) -> Result<Page<PassageRow>, ApiError> {
+    let Some(search) = query.search.as_deref() else { return read_page(app, principal, query).await };
+    let is_wanted = |row: &PassageRow| row.person.as_ref().is_some_and(|person| titles::position(person, Some(search)).is_some());
+    let limit = pagination::limit(query.limit);
+    let mut query = PassageQuery { count: Some(false), limit: Some(PAGE_LEN_MAX), ..query.clone() };
+    let mut rows = Vec::new();
+    for _ in 0..SEARCHED_PAGES_MAX {
+        let mut page = read_page(app, principal, &query).await?;
+        let last = page.data.iter().enumerate().filter(|(_, row)| is_wanted(row)).nth(limit - rows.len() - 1).map(|(index, _)| index);
+        if let Some(last) = last {
+            // The next page begins after the last row that fits.
+            page = read_page(app, principal, &PassageQuery { limit: Some(last + 1), ..query.clone() }).await?;
+        }
+        rows.extend(page.data.into_iter().filter(is_wanted));
+        query.after = page.next;
+        if query.after.is_none() || rows.len() >= limit {
+            break;
+        }
+    }
+    let total = rows.len();
+    Ok(pagination::page(app, rows, total, query.after))
+}
+
+async fn read_page(app: &App, principal: &Principal, query: &PassageQuery) -> Result<Page<PassageRow>, ApiError> {
     let (limit, cursors) = (pagination::limit(query.limit), cursors(query.after.as_deref())?);
     let mut wanted = filter(app, principal, query)?;
     let own = GroupId::of_site(&app.config.site);

@@ -67,11 +67,13 @@ async fn apply(
     let precondition = Precondition::of(&headers)?;
     let _permit = if text.len() > LARGE_TEXT_LEN { LARGE_REQUESTS.acquire().await.ok() } else { None };
     let keeps_source = text.len() <= SOURCE_LEN_MAX;
-    let source = keeps_source.then(|| Arc::from(text.as_str()));
+    let source: Option<Arc<str>> = keeps_source.then(|| Arc::from(text.as_str()));
     let ResourceFile { mut resources, lines, .. } = in_background(move || resource::read_with_warnings(&text)).await.map_err(unreadable)?;
     // Only of a single flow: the texts of a whole folder would double its log entry, and their authors have the files.
-    if let [Resource::Flow(flow)] = resources.as_mut_slice() {
-        flow.source = source;
+    if let [Resource::Flow(flow), others @ ..] = resources.as_mut_slice()
+        && others.iter().all(|other| matches!(other, Resource::Settings(_)))
+    {
+        flow.source = if others.is_empty() { source } else { source.as_deref().and_then(first_document) };
     }
     let own = Arc::new(resources);
     let request = Request { app, principal, precondition, own: own.clone() };
@@ -80,6 +82,13 @@ async fn apply(
         shorten(&mut data);
     }
     Ok(Data { data })
+}
+
+/// `None` if the text before the first separator is not the whole flow.
+fn first_document(text: &str) -> Option<Arc<str>> {
+    let (first, _) = text.split_once("\n---\n")?;
+    spalla_shared::flow::document::read(first).ok()?.value.get("do")?;
+    Some(first.into())
 }
 
 struct Request {

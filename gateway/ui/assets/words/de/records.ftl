@@ -108,10 +108,10 @@ note-without-subject = Vermerkt: { $text }
 actor-system = Spalla
 actor-flow = Spalla
 actor-group = Spalla
-actor-token = Das Programm „{ $name }“
+actor-token = { $name } (Programm)
 actor-cloud = { $name } (Leitstelle)
 actor-node = Gateway { $name }
-actor-local = Die Kommandozeile von Gateway { $name }
+actor-local = Gateway { $name } (Kommandozeile)
 actor-unknown = (ohne Namen)
 
 # Codes in records

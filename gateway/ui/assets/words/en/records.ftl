@@ -108,10 +108,10 @@ note-without-subject = Noted: { $text }
 actor-system = Spalla
 actor-flow = Spalla
 actor-group = Spalla
-actor-token = The program “{ $name }”
+actor-token = { $name } (program)
 actor-cloud = { $name } (control centre)
 actor-node = Gateway { $name }
-actor-local = The command line of gateway { $name }
+actor-local = Gateway { $name } (command line)
 actor-unknown = (no name)
 
 # Codes in records

@@ -92,6 +92,15 @@ pub(crate) fn exceeded_validity<'a>(policy: &'a Policy, rule: &AccessRule) -> Op
     parse_duration_ms(longest).is_some_and(|longest_ms| validity.end.0.abs_diff(validity.start.0) > longest_ms).then_some(longest)
 }
 
+/// The enforced policies that allow less time than the rule is valid, to whomever it applies. Such a rule is refused, so it is older than
+/// they are, or its area has got another door.
+pub fn too_short_for<'a>(state: &'a State, rule: &AccessRule, doors: &[&DeviceId]) -> Vec<&'a Policy> {
+    let is_for_all = |policy: &Policy| policy.applies_to.holders.is_empty() && policy.applies_to.when.is_none();
+    let has_door = |policy: &Policy| doors.iter().any(|door| selects(&policy.applies_to, door, state.index.rules.areas_of(door)));
+    let is_too_short = |policy: &Policy| !rule.deny && exceeded_validity(policy, rule).is_some();
+    for_rules(state, PolicyMode::Enforce).filter(|policy| is_too_short(policy) && is_for_all(policy) && has_door(policy)).collect()
+}
+
 pub(crate) fn at_door<'a>(state: &'a State, mode: PolicyMode, door: &'a DeviceId) -> impl Iterator<Item = &'a Policy> {
     for_rules(state, mode).filter(move |policy| selects(&policy.applies_to, door, state.index.rules.areas_of(door)))
 }

@@ -104,6 +104,8 @@ fn text(mesh: &State, key: &str, value: &Value) -> String {
         Value::Null => String::new(),
         Value::String(text) if text.starts_with(DIGEST_PREFIX) => String::new(),
         Value::String(name) => match key {
+            // A pattern of a policy has no title.
+            _ if name.contains('*') => name.to_string(),
             "doors" | "opens" | "areas" | "contact" | "watched_by" | "bridge" => mesh.place_title(name),
             "people" | "holder" => titles::person(mesh, name).title,
             "groups" | "access_groups" => titles::group(mesh, name).title,

@@ -76,7 +76,7 @@ async fn download(app: App, principal: Principal, ExportDoorHistory { site, name
     principal.require_in(&app, &app.group.state().read(), Verb::Export, &Place::Everywhere)?;
     let mut history = work_out(&app, &principal, door.clone(), &query).await?;
     history.people.sort_by_cached_key(place_in_list);
-    let (passed, has_more) = passages_during(&app, &principal, &door, history.period).await?;
+    let (passed, has_more) = passages_during(&app, &principal, &door, history.period, query.search.clone()).await?;
     let zone = local_time::of_site(&app.group.state().read(), &door.site());
     table_file::record(&app, principal.actor.clone(), format!("the history of {door}")).await?;
     export::table().file("door-history", format, export::lines(&history, &passed, has_more, &zone), |line| line).await
@@ -88,9 +88,11 @@ async fn passages_during(
     principal: &Principal,
     door: &DeviceId,
     period: TimeRange,
+    search: Option<String>,
 ) -> Result<(Vec<PassageRow>, bool), ApiError> {
     let mut query = PassageQuery {
         door: Some(door.to_string()),
+        search,
         from: Some(period.from.to_string()),
         until: Some(period.until.to_string()),
         count: Some(false),
