@@ -3,7 +3,7 @@
 
 use super::company::Company;
 use super::company::setup::{declare_all, wait_for_ready_flows, wait_mirrored};
-use super::program::this_program;
+use super::program::Program;
 use super::report::Report;
 use crate::api::Api;
 use crate::mesh::Mesh;
@@ -35,10 +35,12 @@ const RESOURCES: &str = "
 pub struct Args {
     #[arg(long, default_value_t = 20_000, value_parser = clap::value_parser!(u32).range(200..=50_000))]
     people: u32,
+    #[command(flatten)]
+    program: Program,
 }
 
 pub async fn run(args: Args, report: &mut Report) {
-    let mesh = Mesh::start(&this_program(), &["hq"]).await;
+    let mesh = Mesh::start(&args.program.path(), &["hq"]).await;
     let api = &mesh.nodes[0].api;
     wait_for_ready_flows(api).await;
     api.declare(RESOURCES).await;
