@@ -12,6 +12,7 @@ use crate::access::editor::{Typed, exists, free_name, name_of, readable_name_of}
 use crate::client::Client;
 use crate::error::ApiRefusal;
 use crate::forms::given;
+use crate::people::person_roles;
 use crate::words::translations;
 use crate::{PageError, connector_categories, segment, settings};
 use axum::response::{IntoResponse, Redirect, Response};
@@ -66,7 +67,7 @@ impl Draft {
                 }
             }
             Err(refusal) if refusal.status == 404 && subject == Subject::Roles => {
-                draft.form = json!(lookups::roles(client).await?.into_iter().find(|role| role.name == name).ok_or(refusal)?);
+                draft.form = json!(person_roles::declared(client).await?.into_iter().find(|role| role.name == name).ok_or(refusal)?);
             }
             Err(refusal) if refusal.status == 404 && subject.part().is_some() => {}
             Err(refusal) => return Err(refusal),
@@ -225,7 +226,10 @@ impl Draft {
             }
         }
         // A default role is not declared, but a new one must not replace it.
-        if self.subject == Subject::Roles && self.name.is_none() && lookups::roles(client).await?.iter().any(|role| role.name == name) {
+        if self.subject == Subject::Roles
+            && self.name.is_none()
+            && person_roles::declared(client).await?.iter().any(|role| role.name == name)
+        {
             refused.push(("title".into(), "form-why-taken"));
         }
         let mut secret = None;

@@ -4,7 +4,7 @@ use super::emergency_plan;
 use super::field::Control::{Check, Checks, Date, Flag, Lines, Member, Number, Radio, Select, Text, Time};
 use super::field::{Choice, Field, escape};
 use super::login::Login;
-use super::lookups::{documents, door_title, doors, roles, shown_title, sites};
+use super::lookups::{documents, door_title, doors, shown_title, sites};
 use super::monitor;
 use super::plan_choices::PlanChoices;
 use super::register;
@@ -12,6 +12,7 @@ use super::subject::Subject;
 use super::visit_kind;
 use crate::client::{Client, ROWS_PER_REQUEST};
 use crate::error::ApiRefusal;
+use crate::people::person_roles;
 use serde_json::{Value, json};
 use spalla_api::devices::list::DeviceRow;
 use spalla_api::devices::monitors::ListSeries;
@@ -317,7 +318,7 @@ async fn find_connector(client: &Client, name: &str) -> Result<ConnectorRow, Api
 }
 
 async fn roles_of_groups(client: &Client) -> Result<Field, ApiRefusal> {
-    let (roles, sites) = (roles(client).await.unwrap_or_default(), sites(client).await?);
+    let (roles, sites) = (person_roles::declared(client).await.unwrap_or_default(), sites(client).await?);
     let sites = if (2..=SITES_OF_ROLES_MAX).contains(&sites.len()) { sites } else { Vec::new() };
     let choices = roles.iter().flat_map(|role| {
         let sites = sites.iter().filter_map(|site| site.value.as_str()).filter(|_| role.sites.is_empty());
@@ -334,7 +335,7 @@ async fn stages(client: &Client, form: &Value) -> Vec<Choice> {
 }
 
 async fn role_choices(client: &Client, prefix: &str) -> Result<Vec<Choice>, ApiRefusal> {
-    Ok(roles(client).await?.iter().map(|role| Choice::of(format!("{prefix}{}", role.name))).collect())
+    Ok(person_roles::declared(client).await?.iter().map(|role| Choice::of(format!("{prefix}{}", role.name))).collect())
 }
 
 async fn door_choices(client: &Client) -> Result<Vec<Choice>, ApiRefusal> {

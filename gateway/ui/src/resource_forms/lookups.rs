@@ -1,4 +1,4 @@
-//! What the mesh has that forms offer and lists name: buildings, doors, roles and documents.
+//! What the mesh has that forms offer and lists name: buildings, doors and documents.
 
 use super::field::Choice;
 use crate::client::{Client, ROWS_PER_REQUEST};
@@ -6,7 +6,6 @@ use crate::error::ApiRefusal;
 use serde_json::Value;
 use spalla_api::PageQuery;
 use spalla_api::devices::list::{DeviceQuery, DeviceRow, ListDevices};
-use spalla_api::people::sessions::{ListRoles, RoleRow};
 use spalla_api::resources::declarations::ListDocuments;
 use spalla_shared::diagram::sentence_case;
 use spalla_shared::resource::Area;
@@ -26,10 +25,6 @@ pub async fn doors(client: &Client) -> Result<Vec<DeviceRow>, ApiRefusal> {
 
 pub fn door_title(door: &DeviceRow) -> String {
     if door.title.is_empty() { sentence_case(door.id.name()) } else { door.title.clone() }
-}
-
-pub async fn roles(client: &Client) -> Result<Vec<RoleRow>, ApiRefusal> {
-    Ok(client.all(|after| ListRoles { query: PageQuery { limit: None, after } }).await?.data)
 }
 
 pub async fn documents(client: &Client, kind: &str) -> Result<Vec<Value>, ApiRefusal> {

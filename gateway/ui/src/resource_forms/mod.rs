@@ -18,11 +18,11 @@ mod subject;
 mod visit_kind;
 
 pub use draft::Draft;
-pub use lookups::roles;
 pub use subject::Subject;
 
 use crate::access::editor::Typed;
 use crate::client::Client;
+use crate::people::person_roles;
 use crate::words::translations;
 use crate::{PageError, Ui, settings};
 use axum::Router;
@@ -87,7 +87,7 @@ pub fn routes() -> Router<Ui> {
 async fn list(subject: Subject, client: Client) -> Result<Response, PageError> {
     let query = |after| PageQuery { limit: None, after };
     let rows = match subject {
-        Subject::Roles => json!(lookups::roles(&client).await?),
+        Subject::Roles => json!(person_roles::declared(&client).await?),
         Subject::Policies => json!(client.all(|after| ListPolicies { query: query(after) }).await?.data),
         Subject::Webhooks => json!(client.all(|after| ListWebhooks { query: query(after) }).await?.data),
         Subject::Clients => json!(client.all(|after| ListServiceClients { query: query(after) }).await?.data),

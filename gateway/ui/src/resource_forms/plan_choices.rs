@@ -4,6 +4,7 @@ use super::field::Choice;
 use super::lookups::{self, documents, shown_title};
 use crate::client::{Client, ROWS_PER_REQUEST};
 use crate::error::ApiRefusal;
+use crate::people::person_roles;
 use crate::words::translations;
 use serde_json::Value;
 use spalla_api::PageQuery;
@@ -95,7 +96,7 @@ impl PlanChoices {
         let declared_titles = client.me().await?.role_titles;
         let mut on_duty = Vec::new();
         self.recipients.push(Choice::titled(EmergencyPlan::INSIDE, labels.text("plan-to-inside", &[])));
-        for role in lookups::roles(client).await? {
+        for role in person_roles::declared(client).await? {
             let title = declared_titles.get(&role.name).cloned().unwrap_or_else(|| labels.default_role(&role.name));
             self.roles.push(Choice::titled(role.name.as_str(), &title));
             self.admitted.push(Choice::titled(format!("role:{}", role.name), &title));

@@ -4,6 +4,7 @@ use crate::access::editor::{self, Editor, Typed};
 use crate::client::Client;
 use crate::error::ApiRefusal;
 use crate::forms::given;
+use crate::people::person_roles;
 use crate::people::person_suggestions::Suggestions;
 use crate::{PageError, Ui};
 use axum::Router;
@@ -223,7 +224,7 @@ async fn page(client: &Client, editor: &Editor, mut form: RotaForm) -> Result<Re
         shift.people.resize_with((shift.people.len() + EMPTY_PEOPLE).min(PEOPLE_MAX), String::new);
     }
     form.exceptions.resize_with((form.exceptions.len() + 1).min(EXCEPTIONS_MAX), ExceptionRow::default);
-    let roles = if editor.name.is_none() { crate::resource_forms::roles(client).await? } else { Vec::new() };
+    let roles = if editor.name.is_none() { person_roles::declared(client).await? } else { Vec::new() };
     let roles: Vec<&str> = roles.iter().map(|role| role.name.as_str()).filter(|name| !name.contains('@')).collect();
     let suggestions = Suggestions::read(client, PersonQuery { active: Some(true), ..PersonQuery::default() }).await?;
     let suggestions = suggestions.with_namesakes(client, &editor.unclear_name).await?;
