@@ -1,9 +1,10 @@
 //! An instance keeps the flow version with which it started, whatever versions are deployed, enabled or disabled meanwhile, and also
 //! after a change of the leader.
 
+use crate::mesh::cli_output;
 use crate::{PROGRAM, SITES};
 use serde_json::{Value, json};
-use spalla_tests::{Api, Mesh, Node, until};
+use spalla_tests::{Api, Mesh, until};
 
 const COUNT: usize = 3;
 const ONE_TASK: &str = "do: [ { result: { set: { done: true } } } ]";
@@ -131,10 +132,4 @@ async fn wait_versions(api: &Api, ids: &[String]) -> Vec<String> {
         all.push(flow);
     }
     all
-}
-
-fn cli_output(node: &Node, arguments: &[&str]) -> String {
-    let output = node.cli(arguments);
-    assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8(output.stdout).expect("text")
 }

@@ -128,7 +128,7 @@ async fn commands_of_the_readme(mesh: &Mesh) {
     }
 }
 
-fn cli_output(node: &Node, arguments: &[&str]) -> String {
+pub fn cli_output(node: &Node, arguments: &[&str]) -> String {
     let output = node.cli(arguments);
     assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).expect("text")

@@ -171,6 +171,7 @@ pub(super) async fn connect(node: &Node, device: serde_json::Value) -> Device {
     Device::connect(&login, Version::V5).await
 }
 
+/// The page, as soon as it has the text.
 pub(super) async fn wait_for(browser: &Browser, address: &str, text: &str) -> String {
     until(&format!("{address} shows `{text}`"), async || Some(browser.page(address).await).filter(|page| page.contains(text))).await
 }

@@ -1,7 +1,8 @@
 //! People, their records and the roll call, in an organisation with more people and devices than a page of any list has.
 
 use super::Browser;
-use super::visits::{all_pages, wait_for};
+use super::emergencies::wait_for;
+use super::visits::all_pages;
 use crate::isolated_site::wait_mirrored;
 use crate::{NOTE_FLOW, PROGRAM};
 use serde_json::{Value, json};

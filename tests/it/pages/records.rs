@@ -1,5 +1,6 @@
 //! What wardens and auditors do at one gateway: a roll call with answers by link and its report, records by case, and their figures.
 
+use super::emergencies::wait_for;
 use super::{Browser, between};
 use crate::PROGRAM;
 use crate::isolated_site::declare_device;
@@ -155,8 +156,4 @@ async fn an_export_has_only_records_that_were_verified(api: &Api, olga: &Browser
     let file = olga.page(&format!("/audit/file?since={}", between(&page, "since=", "\""))).await;
     assert!(file.contains("complete and unchanged") && file.contains("Gus Guard") && !file.contains("Late Arrival"), "{file}");
     assert!(olga.page("/audit/file").await.contains("Late Arrival"));
-}
-
-async fn wait_for(browser: &Browser, address: &str, text: &str) -> String {
-    until(&format!("{address} shows `{text}`"), async || Some(browser.page(address).await).filter(|page| page.contains(text))).await
 }

@@ -1,5 +1,6 @@
 //! Reception, hosts and security, in a building with more than 1,000 people, visits and open work items.
 
+use super::emergencies::wait_for;
 use super::{Browser, between};
 use crate::PROGRAM;
 use crate::isolated_site::{declare_device, wait_device_online, wait_mirrored};
@@ -556,11 +557,6 @@ fn german(browser: &Browser) -> Browser {
 /// Why the field was refused.
 fn why(page: &str, field: &str) -> String {
     between(page, &format!(r#"<p class="why" id="{field}-hint">"#), "<").to_owned()
-}
-
-/// The page, as soon as it has the text.
-pub async fn wait_for(browser: &Browser, address: &str, text: &str) -> String {
-    until(&format!("{address} has `{text}`"), async || Some(browser.page(address).await).filter(|page| page.contains(text))).await
 }
 
 /// Follows the link “More” to the end of a list.
