@@ -5,6 +5,10 @@ import { writeFileSync } from "node:fs";
 import { until } from "../demo.mjs";
 import { edit } from "../edit.mjs";
 
+async function assertReadable(page) {
+  assert.doesNotMatch(await page.innerText("main"), /\b\d{4}-\d\d-\d\d/, `${page.url()} has a date that is not written for its reader`);
+}
+
 // Presses a button, and waits for the page that confirms it.
 export async function send(page, name) {
   await Promise.all([page.waitForEvent("load"), page.press(name, page.locator("main"))]);
@@ -103,6 +107,7 @@ export async function addEntry(page, register, values) {
 export async function reaches(page, entry, state) {
   const marks = async () => (await page.open(entry), page.locator(".entry-head .marks").getByText(state, { exact: true }).isVisible());
   await until(`the entry is at ${state}`, marks).catch(async (error) => assert.fail(`${error.message}\n${await page.innerText("main")}`));
+  await assertReadable(page);
 }
 
 // The values on the page of an entry, by their titles.
@@ -113,13 +118,15 @@ export function values(page) {
 // The keys of the entries on a board, by stage; only stages that have some.
 export async function board(page, register) {
   await page.open(`/registers/${register}`);
+  await assertReadable(page);
   const read = (stage) => [stage.querySelector("h2").textContent, [...stage.querySelectorAll(".entry-card > strong")].map((key) => key.textContent)];
   const stages = await Promise.all((await page.locator("section.stage:not(.is-empty)").all()).map((stage) => stage.evaluate(read)));
   return Object.fromEntries(stages);
 }
 
 // The rows of the list that the page shows, each by the headings.
-export function rows(page) {
+export async function rows(page) {
+  await assertReadable(page);
   return page.locator("#entries tbody tr").evaluateAll((all) => {
     const headings = [...document.querySelectorAll("#entries thead th")].map((heading) => heading.textContent);
     return all.map((row) => Object.fromEntries([...row.cells].map((cell, at) => [headings[at], cell.innerText.trim()])));
@@ -131,6 +138,7 @@ export async function openWork(page, ...parts) {
   const item = parts.reduce((found, hasText) => found.filter({ hasText }), page.locator("#work a.item")).first();
   const address = async () => (await page.open("/my-work"), item.evaluateAll(([link]) => link?.href));
   await page.goto(await until(`there is work: ${parts}`, address).catch(async (error) => assert.fail(`${error.message}\n${await page.innerText("main")}`)));
+  await assertReadable(page);
 }
 
 // Answers each line of a checklist with OK, except those in `notOk`.

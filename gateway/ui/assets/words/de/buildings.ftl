@@ -3,6 +3,7 @@ buildings-title = Gebäude
 elsewhere-ask = Verwenden Sie das Gateway von:
 elsewhere-title = Das liegt vielleicht in einem anderen Gebäude
 elsewhere-page = Dieses Gateway kann es nicht zeigen und hat keine Antwort oder Änderung gespeichert.
+elsewhere-data = Dieses Gateway hat diese Daten nicht.
 elsewhere-many = Nutzen Sie das Gateway des Gebäudes ({ $count })
 elsewhere-work = In anderen Gebäuden können weitere Aufgaben warten.
 elsewhere-work-none = An diesem Gateway ist nichts zu tun.

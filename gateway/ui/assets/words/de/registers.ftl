@@ -118,6 +118,7 @@ done-entry-close = Der Eintrag ist abgeschlossen.
 ## Reparatur
 entry-stopped-because = Hier geht es nicht weiter
 entry-stopped-empty = Ein Wert, den dieser Schritt braucht, ist leer.
+entry-stopped-unusable = Dieser Schritt kann mit einem der Werte nicht arbeiten.
 entry-owner-repairs = Beheben kann das: { $owner }.
 entry-action-correct = Korrigieren
 entry-action-retry = Erneut versuchen

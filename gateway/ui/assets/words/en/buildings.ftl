@@ -3,6 +3,7 @@ buildings-title = Buildings
 elsewhere-ask = Use the gateway of:
 elsewhere-title = This may be in another building
 elsewhere-page = This gateway cannot show it, and has recorded no answer or change.
+elsewhere-data = This gateway does not have that data.
 elsewhere-many = Use the gateway of the building ({ $count })
 elsewhere-work = More work may be waiting in other buildings.
 elsewhere-work-none = Nothing to do at this gateway.

@@ -118,6 +118,7 @@ done-entry-close = The entry is closed.
 ## Repair
 entry-stopped-because = This has stopped
 entry-stopped-empty = A value that this step needs is empty.
+entry-stopped-unusable = This step cannot work with one of the values.
 entry-owner-repairs = Who can repair it: { $owner }.
 entry-action-correct = Correct
 entry-action-retry = Try again
