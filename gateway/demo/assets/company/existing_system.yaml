@@ -27,6 +27,7 @@ site: hq
 values:
   entrances: [ main-entrance, hq/stairs ]
   id_check: scanner
+  barrier_before_check_in: true
   parking_spaces: [ V3, V4, V5, V6, V7, V8 ]
   charging_spaces: [ V1, V2 ]
   workbook: visitor-register
