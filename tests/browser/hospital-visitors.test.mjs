@@ -190,7 +190,6 @@ test("a group of 30 is checked in, admitted and checked out at once, and the fig
   await openVisit("Rex Rep");
   await rita.shows("Papers missing or expired");
   await openVisit(names[0]);
-  await rita.more();
   await rita.follow("Group of 31");
   const states = (state) => rita.locator("tr", { hasText: "Student" }).filter({ hasText: state }).count();
   for (const [action, state] of [["Check in", "Waiting"], ["Admit", "In the building"], ["Check out", "Left"]]) {
