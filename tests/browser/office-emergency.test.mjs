@@ -181,5 +181,5 @@ test("a pass that went to a wrong address is replaced", async () => {
   await page.open(await page.locator(".visitor .who", { hasText: "Yara Silva" }).getAttribute("href"));
   assert.match(await page.textContent("#visit-progress"), /Pass withdrawn[^]*Corrected: E-mail/);
   await page.open("/setup");
-  await page.shows("not on a phone");
+  await page.shows("do not work on a phone");
 });

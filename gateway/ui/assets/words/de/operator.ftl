@@ -2,9 +2,9 @@
 outage-details = Details
 outage-halted = Die Gateways von { $place } können nichts entscheiden.
 outage-halted-works = Karten und Pässe öffnen dort möglicherweise nicht. Alarme können hier fehlen: Beobachten Sie die Alarmzentralen. Fest verdrahtete Ausgänge und Notöffnungen funktionieren weiter.
-outage-cut-off = { $place } hat keinen Kontakt zu den anderen Gebäuden.
-outage-cut-off-works = Türen und die Abläufe dieses Gebäudes funktionieren. Änderungen an Personen und Einstellungen müssen warten.
-outage-stopped-flows = Diese Abläufe brauchen die anderen Gebäude und starten hier nicht:
+outage-cut-off = { $place } ist abgeschnitten.
+outage-cut-off-works = Die Türen funktionieren.
+outage-stopped-flows = Diese Abläufe starten hier nicht:
 outage-buildings = { $count ->
     [one] { $place } antwortet nicht.
    *[other] { $count } Gebäude antworten nicht.
@@ -54,7 +54,7 @@ map-more = { $count ->
 }
 map-network = Netz zwischen den Gebäuden
 map-on-its-own = Arbeitet allein
-map-on-its-own-help = Türen und die Abläufe dieses Gebäudes funktionieren. Die anderen Gebäude holen auf, sobald die Verbindung zurück ist.
+map-on-its-own-help = Türen und die Abläufe dieses Gebäudes funktionieren. Änderungen an Personen und Einstellungen müssen auf die anderen Gebäude warten.
 map-unknown = Sein Zustand ist hier unbekannt. Ist nur die Verbindung ausgefallen, arbeiten Türen und Empfang dort weiter.
 survival-title = Übersteht den Ausfall von:
 survival-gateway-yes = Gateway { $number } ja

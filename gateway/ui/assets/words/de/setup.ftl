@@ -12,7 +12,6 @@ setup-finish = Abschließen
 setup-leave = Zur Übersicht
 setup-done = Erledigt
 setup-next = Als Nächstes
-setup-open = Offen
 setup-more = Mehr hinzufügen
 setup-step-organisation = Organisation und Logo
 setup-step-buildings = Gebäude
@@ -40,12 +39,11 @@ setup-about-visitors = Welche Türen ein Pass öffnet, wer Gäste einlässt und 
 setup-about-tablet = Gäste melden sich selbst an und ab.
 setup-step-fire = Türen im Brandfall
 setup-short-fire = Brandfall
-setup-about-fire = Solange das in einem Gebäude nicht eingerichtet ist, gibt Spalla dort im Brandfall keine Tür frei.
 setup-has-fire = Die Freigabe im Brandfall ist eingeschaltet
 setup-fire-off = Spalla gibt im Brandfall keine Tür frei
 setup-fire-gap = Türen können bei einem Brand verschlossen bleiben
 setup-fire-help = Ihre Brandmeldezentrale kann Spalla die Türen freigeben und alle warnen lassen. Das ergänzt einen Fluchtweg, der ohne Spalla funktioniert, und ersetzt ihn nicht.
-setup-fire-no-door = Fügen Sie zuerst eine Tür hinzu.
+setup-no-door = Fügen Sie zuerst eine Tür hinzu.
 setup-fire-panel = Brandmeldezentrale
 setup-fire-add = Brandmeldezentrale hinzufügen
 setup-fire-effect = Dorthin werden alle geschickt. Mit dem Plan gibt ein Brand die Türen dieses Gebäudes bis zur Entwarnung frei und warnt alle Anwesenden.
@@ -65,7 +63,6 @@ setup-has-rules = { $count ->
     [one] Eine Zutrittsregel
    *[other] { $count } Zutrittsregeln
 }
-setup-has-visitors = Eingerichtet für { $buildings }
 setup-has-tablets = { $count ->
     [one] Ein Tablet hat eine Anmeldung
    *[other] { $count } Tablets haben eine Anmeldung
@@ -87,7 +84,6 @@ setup-rules-where = { $count ->
 }
 setup-rules-name = Name der Regel
 setup-rules-staff = Belegschaft
-setup-rules-no-door = Eine Regel braucht eine Tür. Fügen Sie zuerst eine hinzu.
 setup-rules-own = Andere Regeln für Abteilungen, Gruppen oder Schichten
 setup-why-doors = Wählen Sie mindestens eine Tür.
 setup-visitors-entrances = Jeder Pass öffnet diese Türen.
@@ -106,7 +102,7 @@ setup-tablet-password = Wählen Sie dort ein Passwort für das Tablet.
 setup-tablet-place = Stellen Sie es an den Eingang.
 setup-tablet-once = Der Code gilt einmal, bis { $until }.
 setup-tablet-local = Dieses Gateway zeigt seine Seiten nur auf dem eigenen Rechner. Ein Tablet kann diesen Link deshalb noch nicht öffnen.
-setup-links-local = Links in E-Mails und SMS funktionieren nur auf dem Rechner dieses Gateways, nicht auf einem Telefon. Geben Sie dem Gateway eine Adresse in Ihrem Netz, bevor Sie jemanden einladen.
+setup-links-local = Links in Nachrichten funktionieren noch nicht auf einem Telefon.
 
 # A further building
 building-add = Gebäude hinzufügen

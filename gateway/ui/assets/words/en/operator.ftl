@@ -2,9 +2,9 @@
 outage-details = Details
 outage-halted = The gateways of { $place } cannot decide anything.
 outage-halted-works = Cards and passes may not open there. Alarms may not be shown: watch the alarm panels. Exits and emergency releases that are wired still work.
-outage-cut-off = { $place } has no contact with the other buildings.
-outage-cut-off-works = Doors and the flows of this building work. Changes to people and settings must wait.
-outage-stopped-flows = These flows need the other buildings, and do not start here:
+outage-cut-off = { $place } is cut off.
+outage-cut-off-works = Its doors work.
+outage-stopped-flows = These flows do not start here:
 outage-buildings = { $count ->
     [one] { $place } does not answer.
    *[other] { $count } buildings do not answer.
@@ -54,7 +54,7 @@ map-more = { $count ->
 }
 map-network = Network between the buildings
 map-on-its-own = Works on its own
-map-on-its-own-help = Doors and the flows of this building work. The other buildings catch up when the connection is back.
+map-on-its-own-help = Doors and the flows of this building work. Changes to people and settings must wait for the other buildings.
 map-unknown = Its state is not known here. If only the connection has failed, its doors and its reception go on working.
 survival-title = Survives the loss of:
 survival-gateway-yes = gateway { $number } yes

@@ -12,7 +12,6 @@ setup-finish = Finish
 setup-leave = Go to the overview
 setup-done = Done
 setup-next = Next
-setup-open = To do
 setup-more = Add more
 setup-step-organisation = Organisation and logo
 setup-step-buildings = Buildings
@@ -40,12 +39,11 @@ setup-about-visitors = Which doors a pass opens, who admits a visitor, and what 
 setup-about-tablet = Visitors check in and check out by themselves.
 setup-step-fire = Doors in a fire
 setup-short-fire = Fire
-setup-about-fire = Until this is set up in a building, Spalla releases none of its doors in a fire.
 setup-has-fire = The fire release is switched on
 setup-fire-off = Spalla releases no door in a fire
 setup-fire-gap = Doors can stay shut in a fire
 setup-fire-help = Your fire alarm panel can make Spalla release the doors and warn everybody. This adds to a way out that works without Spalla, and does not replace it.
-setup-fire-no-door = Add a door first.
+setup-no-door = Add a door first.
 setup-fire-panel = Fire alarm panel
 setup-fire-add = Add the fire alarm panel
 setup-fire-effect = People are sent there. With the plan, a fire releases the doors of this building until the all-clear, and warns everybody inside.
@@ -65,7 +63,6 @@ setup-has-rules = { $count ->
     [one] One access rule
    *[other] { $count } access rules
 }
-setup-has-visitors = Set up for { $buildings }
 setup-has-tablets = { $count ->
     [one] One tablet has a login
    *[other] { $count } tablets have a login
@@ -87,7 +84,6 @@ setup-rules-where = { $count ->
 }
 setup-rules-name = Name of the rule
 setup-rules-staff = Staff
-setup-rules-no-door = A rule needs a door. Add one first.
 setup-rules-own = Other rules for departments, groups or shifts
 setup-why-doors = Choose at least one door.
 setup-visitors-entrances = Every pass opens these doors.
@@ -106,7 +102,7 @@ setup-tablet-password = Choose a password for the tablet there.
 setup-tablet-place = Put it at the entrance.
 setup-tablet-once = The code works once, until { $until }.
 setup-tablet-local = This gateway shows its pages only on its own machine, so a tablet cannot open this link yet.
-setup-links-local = Links in e-mails and text messages work only on the machine of this gateway, not on a phone. Give the gateway an address in your network before you invite anybody.
+setup-links-local = Links in messages do not work on a phone yet.
 
 # A further building
 building-add = Add a building
