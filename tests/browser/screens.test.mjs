@@ -17,17 +17,18 @@ const PHONE = { width: 390, height: 844 };
 const WCAG = ["wcag2a", "wcag2aa", "wcag21aa", "wcag22aa"];
 // The pages of each person; words in capitals stand for ids.
 const SCREENS = {
-  rita: ["/visits", "/visits/new", "/visits/new?here=yes", "/visits/import", "/visits/VISIT", "/visits/VISIT/change", "/visits/VISIT/edit", "/visits/VISIT/pass", "/scan", "/id-check"],
+  rita: ["/visits", "/visits#menu", "/visits?day=today", "/visits/figures", "/visits/new", "/visits/new?here=yes", "/visits/import", "/visits/VISIT", "/visits#panel", "/visits/VISIT/change", "/visits/VISIT/edit", "/visits/VISIT/pass", "/scan", "/id-check"],
   tablet: ["/kiosk", "/kiosk?step=register", "/kiosk?step=delivery", "/kiosk/welcome?step=photo", "/kiosk/welcome?agreement", "/kiosk/welcome?waiting", "/kiosk/welcome?pass", "/kiosk?step=out", "/kiosk?step=gone"],
   visitor: ["/guest/GUEST", "/a/APPROVAL"],
-  anna: ["/visits", "/requests", "/requests/new?flow=spalla%2Fmaterial-pass", "/requests/new?flow=spalla%2Fgroup-visit", "/account", "/login"],
+  anna: ["/visits", "/my-work", "/requests", "/requests/new?flow=spalla%2Fmaterial-pass", "/requests/new?flow=spalla%2Fgroup-visit", "/account", "/login"],
   gus: ["/doors?site=hq", "/doors?site=plant", "/doors/plant/turnstile-1", "/alarms?site=plant", "/alarms/ALARM?site=plant", "/pools", "/pools/goods-docks", "/muster", "/muster/hq/message", "/muster/hq/reports", "/blocks", "/doors/lockdown?site=hq", "/doors/hq/lock-orion/hold"],
+  wanda: ["/muster/hq"],
   otto: ["/audit", "/reports", "/access", "/audit/passages"],
   ada: ["/flows", "/flows/new", "/flows/library", "/flows/settings/spalla/visitor", "/flows/edit", "/flows/edit?flow=spalla%2Fvisitor%3A2.1.0", "/flows/start?flow=spalla%2Fvisitor", "/flows/instances", "/flows/instances/RUN"],
-  emil: ["/find?text=or", "/devices", "/devices/hq/temperature-1", "/devices/hq/lock-orion/edit", "/devices/new", "/doors/new", "/floors/hq"],
+  emil: ["/find", "/find?text=or", "/devices", "/devices/hq/temperature-1", "/devices/hq/lock-orion", "/devices/hq/lock-orion/edit", "/devices/new", "/doors/new", "/floors/hq"],
   carla: ["/fleet", "/lockdowns", "/events", "/reports", "/rollouts", "/rollouts?tab=copy", "/meshes", "/operators"],
   olga: [
-    "/buildings", "/setup", "/setup/organisation", "/setup/mail", "/setup/rules", "/setup/visitors", "/setup/buildings/new", "/setup/tablet", "/setup/fire", "/my-work?all=yes", "/watch-list", "/spare-cards", "/people", "/people/anna%40example.com", ...["access", "cards", "details", "edit"].map((tab) => `/people/anna%40example.com?tab=${tab}`), "/people/import", "/connections", "/connections/new", "/connections/new?connector=roundup",
+    "/buildings", "/buildings#search", "/setup", "/setup/organisation", "/setup/mail", "/setup/rules", "/setup/visitors", "/setup/buildings/new", "/setup/tablet", "/setup/fire", "/my-work?all=yes", "/watch-list", "/spare-cards", "/people", "/people/anna%40example.com", ...["access", "cards", "details", "edit"].map((tab) => `/people/anna%40example.com?tab=${tab}`), "/people/anna%40example.com#stop", "/people/new", "/people/import", "/connections", "/connections/new", "/connections/new?connector=roundup",
     "/settings", "/settings/organisation", "/settings/mail", "/settings/buildings/hq", "/settings/rooms", "/settings/areas/new", "/settings/parking/new", "/settings/printers/new", "/monitors", "/monitors/new", "/monitors/hq/office", "/settings/emergency-plans", "/settings/emergency-plans/new", "/settings/roles/new", "/settings/policies/new", "/settings/single-sign-on", "/settings/backups", "/settings?edit=site%2Fhq",
     "/registers", "/registers/tools", "/registers/tools/list?state=all", "/registers/tools/figures", "/registers/tools/new", "/registers/tools/import", "/registers/suppliers",
     "/entries/ENTRY", "/entries/ENTRY/correct", "/entries/ENTRY/back", "/entries/ENTRY/pass", "/settings/registers", "/settings/registers/edit?name=tools",
@@ -76,6 +77,21 @@ const TABLET_STEPS = {
   },
 };
 
+// What is opened on a page whose address ends with this word.
+const OPENERS = {
+  menu: (page) => page.click("#desk-menu > summary"),
+  panel: async (page) => {
+    await page.locator(".visitor .who").first().click();
+    await page.locator("side-panel #visit-facts").waitFor();
+  },
+  search: async (page) => {
+    await page.click("quick-search > a");
+    await page.fill("#find-text", "an");
+    await page.locator("#find-options [role=option]").first().waitFor();
+  },
+  stop: (page) => page.click("[data-dialog=stop-access]"),
+};
+
 async function shows(tablet, selector) {
   await tablet.open("/kiosk/welcome");
   return tablet.locator(selector).first().isVisible();
@@ -112,14 +128,16 @@ async function check(page, name, rules) {
   return isTooWide ? [...violations, `${name}: wider than the screen`] : violations;
 }
 
-// One page in all views. A view other than the first is checked for the rules that it can break.
+// One page in all views. The dark one differs only in its colours.
 async function checkViews(page, devtools, address, name) {
   const open = async (language) => {
     await page.context().addCookies([{ name: "spalla_language", value: language, url: page.interface }]);
     // Any page can be the first one that a person opens, so the one that is measured has no cache.
     await devtools.send("Network.setCacheDisabled", { cacheDisabled: language === "en" });
-    const response = await page.open(address);
+    const [path, opened] = address.split("#");
+    const response = await page.open(path);
     assert.ok(response.ok(), `${address}: ${response.status()}`);
+    if (opened) await OPENERS[opened](page);
   };
   await page.setViewportSize(DESKTOP);
   await open("en");
@@ -131,7 +149,7 @@ async function checkViews(page, devtools, address, name) {
   violations.push(...(await check(page, `${name}-dark`, ["color-contrast", "link-in-text-block"])));
   await page.emulateMedia({ colorScheme: "light" });
   await page.setViewportSize(PHONE);
-  violations.push(...(await check(page, `${name}-phone`, ["target-size", "scrollable-region-focusable", "button-name", "link-name", "label"])));
+  violations.push(...(await check(page, `${name}-phone`, WCAG)));
   await open("de");
   violations.push(...(await check(page, `${name}-german`)));
   const entry = page.locator(".side nav [aria-current]");
@@ -190,6 +208,36 @@ test("a new alarm neither covers nor moves a control of the console", async () =
   const later = await controls();
   await page.context().close();
   assert.deepEqual([later, later.map(({ isFree }) => isFree)], [earlier, [true, true]]);
+});
+
+test("daily tasks need no tab and no menu", async (t) => {
+  const as = async (person, path) => {
+    const page = await demo.as(person, { viewport: PHONE });
+    t.after(() => page.context().close());
+    await page.open(path);
+    return page;
+  };
+  const hidden = async (page, labels) => {
+    const shown = await page.locator(":is(main, .side) :is(a, button):visible").allTextContents();
+    return labels.filter((label) => !shown.some((text) => text.includes(label)));
+  };
+  await demo.declare(`{ kind: person, id: kai@example.com, name: Kai Key, cards: [ "880011" ] }`);
+  const olga = await as("olga", "/people?search=Kai+Key");
+  await olga.getByRole("link", { name: "Kai Key" }).click();
+  await olga.locator("#person-tabs").waitFor();
+  assert.deepEqual(await hidden(olga, ["Report lost", "Create a login link"]), []);
+  assert.deepEqual(await hidden(await as("gus", "/visits"), ["Roll call"]), []);
+
+  const visitor = { name: "Dora Daily", email: "dora@example.org" };
+  const id = await demo.invite(visitor.name, { visitor });
+  await demo.keep(`/visits/${id}`);
+  const rita = await as("rita", `/visits/${id}`);
+  assert.deepEqual(await hidden(rita, ["Cancel the visit", "Move or extend", "Send the invitation again"]), []);
+  await demo.api(`/visits/${id}/check-in`, { id_checked: true });
+  await (await Reader.of(await demo.as("visitor"))).send(await demo.approvalLink(id), { choice: "approve" });
+  await demo.visit(id, ({ journey }) => journey.can_resend_pass);
+  await rita.open(`/visits/${id}`);
+  assert.deepEqual(await hidden(rita, ["Check out", "Print the badge", "Out, back later", "One hour longer", "Move or extend", "Show the pass", "Send the pass again"]), []);
 });
 
 for (const [person, paths] of Object.entries(SCREENS)) {
