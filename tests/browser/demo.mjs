@@ -26,8 +26,8 @@ const HISTORY_DAY_TIME_MAX = 10_000;
 
 export class Demo {
   // `env`: settings of all gateways, such as `SPALLA_API__URL`. `timing`: the default has the fewest heartbeats, and the slowest failover.
-  // `history`: the days for which the company has worked.
-  static async start(env = {}, timing = "wan", history = 0) {
+  // `history`: the days for which the company has worked. `whileStarting` gets the demo before it is ready.
+  static async start(env = {}, timing = "wan", history = 0, whileStarting = undefined) {
     const demo = new this();
     demo.folder = mkdtempSync(join(tmpdir(), "spalla-browser-"));
     demo.process = spawn(PROGRAM, ["demo", "--timing", timing, "--history", String(history), "--keep", join(demo.folder, "demo")], {
@@ -36,15 +36,17 @@ export class Demo {
     });
     let output = "";
     for (const stream of [demo.process.stdout, demo.process.stderr]) stream.on("data", (text) => (output += text));
-    const hasStartedOrEnded = async () => {
-      demo.address = output.match(/Open (http:\S+) in a browser/)?.[1];
-      return demo.process.exitCode !== null || (await fetch(`${demo.address}/state`)).ok;
+    const waitFor = async (what, check) => {
+      const hasEnded = () => demo.process.exitCode !== null;
+      await until(what, async () => hasEnded() || check(), START_TIME_MAX + history * HISTORY_DAY_TIME_MAX);
+      if (hasEnded()) throw new Error(`the demo ended with code ${demo.process.exitCode}`);
     };
     // A demo that keeps running would keep the test from ending.
     try {
-      await until("the demo has started", hasStartedOrEnded, START_TIME_MAX + history * HISTORY_DAY_TIME_MAX);
-      if (demo.process.exitCode !== null) throw new Error(`the demo ended with code ${demo.process.exitCode}`);
+      await waitFor("the demo has an address", () => (demo.address = output.match(/Open (http:\S+) in a browser/)?.[1]));
       demo.browser = await Demo.launch();
+      await whileStarting?.(demo);
+      await waitFor("the demo is ready", async () => (await fetch(`${demo.address}/state`)).ok);
     } catch (error) {
       await demo.stop();
       throw new Error(`cannot start the demo:\n${output}`, { cause: error });

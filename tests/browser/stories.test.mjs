@@ -5,8 +5,10 @@ import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { after, before, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
 import { Demo, until } from "./demo.mjs";
 import { animate, withPalette } from "./palette-png.mjs";
+import { screenshot } from "./screenshot.mjs";
 
 /** @typedef {import("playwright-core").Page} Page */
 
@@ -22,9 +24,17 @@ const PROOF = /^[1-9]\d* steps, [1-9]\d* systems, \d+ s without a network, nothi
 
 /** @type {Demo} */
 let demo;
+/** @type {Page} Opened while the demo starts. */
+let early;
 
 before(async () => {
-  demo = await Demo.start({}, "wan", HISTORY_DAYS);
+  demo = await Demo.start({}, "wan", HISTORY_DAYS, async (/** @type {Demo} */ starting) => {
+    early = await starting.page();
+    await early.goto(starting.address);
+    await early.getByRole("status").getByText(`working through the last ${HISTORY_DAYS} days`).waitFor({ timeout: STEP_TIME_MAX });
+    await early.locator("progress[value]").waitFor({ timeout: STEP_TIME_MAX });
+    await screenshot(early, "demo-starting");
+  });
 });
 after(() => demo?.stop());
 
@@ -77,6 +87,28 @@ async function assertCalm() {
   assert.deepEqual((await demo.api("/work-items?form=alarm")).data, []);
 }
 
+test("a page that was opened during the start becomes the start page", async () => {
+  await early.getByRole("link", { name: "Follow a visitor" }).waitFor();
+  await early.context().close();
+});
+
+test("the cold store has a month without gaps, and one excursion where its curve is above the limit", async () => {
+  const [from, end] = [Date.now() - (HISTORY_DAYS - 1) * DAY, Date.now() - 3_600_000].map((time) => new Date(time).toISOString());
+  const { curves, excursions } = (await demo.api(`/monitors/plant/cold-store/curves?from=${from}&until=${end}`)).data;
+  /** @type {{at: string, max: number, missing: number}[]} */
+  const slices = curves[0].slices;
+  assert.deepEqual(slices.filter(({ missing }) => missing > 5), []);
+  assert.equal(excursions.length, 1);
+  const distances = slices.filter(({ max }) => max > 8).map(({ at }) => Math.abs(Date.parse(at) - Date.parse(excursions[0].from)));
+  assert.ok(distances.length > 0 && distances.every((distance) => distance < DAY / 8), String(distances));
+  const page = await demo.page();
+  await page.goto(`${demo.address}/seat/olga?/monitors/plant/cold-store`);
+  await page.getByRole("link", { name: "30 days" }).click();
+  await sleep(SETTLE_TIME);
+  await screenshot(page, "demo-cold-store");
+  await page.context().close();
+});
+
 test("the company has a month of history that verifies, and no problem", async () => {
   const [first] = (await demo.api("/audit?after=0&limit=1")).data;
   assert.equal(Math.round((Date.now() - first.at) / DAY), HISTORY_DAYS);
@@ -120,6 +152,25 @@ test("a lorry goes through camera, scale, ERP and ticket", async () => {
   await page.context().close();
 });
 
+test("a lorry that is abandoned at any step leaves no driver inside, no dock taken and no work", async () => {
+  const read = async (/** @type {string} */ path) => (await demo.api(path, undefined, undefined, ["plant"])).data;
+  const left = async () => ({
+    visitors: (await read("/visits?site=plant&state=waiting,inside,away")).length,
+    work: (await read("/work-items?site=plant")).length,
+    docks: (await read("/pools/plant-docks")).usage.in_use,
+    lorries: (await read("/registers/lorry/entries?site=plant&state=open")).length,
+  });
+  const atFirst = await left();
+  const steps = ["book", "cut", "arrive", "sign", "weigh", "unload", "leave"];
+  for (const last of ["book", "arrive", "sign", "weigh", "unload", "leave"]) {
+    for (const step of steps.slice(0, steps.indexOf(last) + 1)) await demo.press("lorry", step);
+    await demo.press("visitor", "invite");
+    await until("nothing is left", async () => isDeepStrictEqual(await left(), atFirst)).catch(() => {});
+    assert.deepEqual(await left(), atFirst, last);
+  }
+  await assertCalm();
+});
+
 test("a fire releases the doors, and ends with a roll call and the all-clear", async () => {
   const page = await openStory("Follow a fire");
   const strip = await play(page);
@@ -156,4 +207,18 @@ test("the owner of a process adds a step in the builder, and the next entry has 
   await page.waitForURL(/done=entry-added/);
   await page.goto(`${seat}/my-work`);
   await page.getByText("Take a photo of the damage (HO-9000)").waitFor();
+
+  await start.goto(demo.address + (await start.getByRole("link", { name: "Change a process" }).getAttribute("href")));
+  await start.locator("flow-builder:not([aria-busy])").getByText("Take a photo of the damage").first().waitFor();
+});
+
+test("without a history, the demo has no problem either, and the links of its start page work", async () => {
+  await demo.stop();
+  demo = await Demo.start();
+  await assertCalm();
+  const page = await demo.page();
+  await page.goto(demo.address);
+  const paths = await page.locator("a[href^='/seat/']").evaluateAll((links) => links.map((link) => link.getAttribute("href")));
+  assert.ok(paths.length > 5);
+  for (const path of paths) assert.equal((await page.request.get(demo.address + path)).status(), 200, String(path));
 });
