@@ -49,6 +49,7 @@ before(async () => {
   await demo.furnish();
   await demo.api("/flows/spalla/group-visit/settings", { starters: ["host"] });
   const visit = await until("a visitor", async () => (await demo.api("/visits")).data.find((visit) => visit.state === "inside"), WAIT_TIME_MAX);
+  await demo.keep(`/visits/${visit.id}`);
   const guest = await demo.follow("invite", ({ page }) => page);
   await demo.follow("scan", ({ has_id }) => has_id);
   const token = (path) => path.split("/").pop();
@@ -257,6 +258,8 @@ for (const [person, paths] of Object.entries(SCREENS)) {
       const name = `${person}${path.toLowerCase().replace(/%\w\w|\W+/g, "-").replace(/-+$/, "")}`;
       const address = path.replace(/[A-Z]{3,}/, (key) => ids[key]);
       const result = await checkViews(page, devtools, address, name).catch((error) => ({ size: 0, violations: [`${name}: ${error.message}`] }));
+      // At once, because a run that is ended early has no summary.
+      result.violations.forEach((violation) => console.log(violation));
       violations.push(...result.violations);
       if (!HAS_PICTURE.test(path)) sizes.push({ size: result.size, text: `${path} loads ${result.size} bytes` });
     }
