@@ -119,13 +119,11 @@ async fn a_card_from_a_spreadsheet_opens_by_a_rule_is_lost_and_replaced() {
     run(hq, &import).await;
     assert_eq!(entrance.present(hq, &old).await, "badge-lost");
 
-    declare_device(hq, json!({ "id": "hq/codes", "profile": "qr-reader", "opens": "hq/gate" })).await;
     let olga = Browser::log_in(&hq.api, "olga").await;
     let (anna, give) = ("/people/anna%40example.com", "/people/anna%40example.com/badges");
     let cards = format!("{anna}?tab=cards");
     let page = until("the mesh has the lost badge", async || Some(olga.page(&cards).await).filter(|page| page.contains("Lost"))).await;
     assert!(page.contains("123-4567") && page.contains("Read a card"), "{page}");
-    assert_eq!(between(&page, "<select id=\"reader\"", "</select>").matches("<option").count(), 1, "a QR reader reads no card");
     for (data, expected) in [
         (json!({ "bits": "2F623AC", "length": 26 }), "The parity of the card is wrong"),
         (json!({ "card": "8065496" }), "Ben Berg has this number"),

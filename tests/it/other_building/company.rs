@@ -103,7 +103,7 @@ impl Company {
         let logins = [
             declare_device(hq, json!({ "id": "hq/gate", "profile": "turnstile" })).await,
             declare_device(plant, json!({ "id": "plant/gate", "profile": "turnstile", "title": "Xyzzy gate" })).await,
-            declare_device(plant, json!({ "id": "plant/reader", "profile": "card-reader", "opens": "plant/gate" })).await,
+            declare_device(plant, json!({ "id": "plant/reader", "profile": "qr-reader", "opens": "plant/gate" })).await,
             declare_device(plant, json!({ "id": "plant/bridge", "profile": "home-assistant" })).await,
         ];
         let people =

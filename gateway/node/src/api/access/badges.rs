@@ -27,8 +27,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 const UNFIT_READERS_MAX: usize = 3;
-/// A profile does not declare what its reader can read. Of these, it is known to be no card.
-const PROFILES_WITHOUT_CARDS: [&str; 3] = ["qr-reader", "plate-camera", "frigate-plate-reader"];
 
 pub fn routes() -> Routes {
     Routes::default().serve(list).serve(give).serve(set_state).serve(readers).serve(presented_card)
@@ -192,7 +190,6 @@ async fn readers(app: App, principal: Principal, ListCardReaders { query }: List
         let state = app.group.state().read();
         let sites = principal.sites(&state, Verb::People);
         let devices = state.all_devices().filter(|device| sites.contains(Some(&device.id.site())));
-        let devices = devices.filter(|device| !PROFILES_WITHOUT_CARDS.contains(&&*device.profile));
         devices.filter_map(|device| Some((device.id.to_string(), as_reader(&state, device)?))).collect()
     };
     pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
