@@ -30,9 +30,10 @@ let early;
 before(async () => {
   demo = await Demo.start({}, "wan", HISTORY_DAYS, async (/** @type {Demo} */ starting) => {
     early = await starting.page();
+    early.setDefaultTimeout(2 * STEP_TIME_MAX);
     await early.goto(starting.address);
-    await early.getByRole("status").getByText(`working through the last ${HISTORY_DAYS} days`).waitFor({ timeout: STEP_TIME_MAX });
-    await early.locator("progress[value]").waitFor({ timeout: STEP_TIME_MAX });
+    await early.getByRole("status").getByText(`working through the last ${HISTORY_DAYS} days`).waitFor();
+    await early.locator("progress[value]").waitFor();
     await screenshot(early, "demo-starting");
   });
 });

@@ -73,7 +73,8 @@ view:
 
 abandon:
   - fault: restore
-  - request: { at: plant, path: '${ "/instances/\(.case)/cancel" }', body: { reason: The story was started again } }
+  - if: ${ .entry.data.closed_at == null }
+    request: { at: plant, path: '${ "/instances/\(.case)/cancel" }', body: { reason: The story was started again } }
   # The driver stays on the roll call until somebody checks her out.
   - if: ${ .entry.data | .values.signed and .closed_at == null }
     request: { at: plant, path: '${ "/visits/\(.case)/check-out" }', body: { returns: false } }
