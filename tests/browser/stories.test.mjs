@@ -79,6 +79,9 @@ async function play(page, afterStep) {
   return (await page.locator(".strip li").allInnerTexts()).map((text) => text.replace("\n", ": "));
 }
 
+/** @param {string} path */
+const readAtPlant = async (path) => (await demo.api(path, undefined, undefined, ["plant"])).data;
+
 async function assertCalm() {
   // The demo has no say in how full the disk of this machine is.
   const problems = async () => (await demo.api("/problems")).data.filter((/** @type {{kind: string}} */ { kind }) => kind !== "disk-low");
@@ -95,7 +98,7 @@ test("a page that was opened during the start becomes the start page", async () 
 
 test("the cold store has a month without gaps, and one excursion where its curve is above the limit", async () => {
   const [from, end] = [Date.now() - (HISTORY_DAYS - 1) * DAY, Date.now() - 3_600_000].map((time) => new Date(time).toISOString());
-  const { curves, excursions } = (await demo.api(`/monitors/plant/cold-store/curves?from=${from}&until=${end}`)).data;
+  const { curves, excursions } = await readAtPlant(`/monitors/plant/cold-store/curves?from=${from}&until=${end}`);
   /** @type {{at: string, max: number, missing: number}[]} */
   const slices = curves[0].slices;
   assert.deepEqual(slices.filter(({ missing }) => missing > 5), []);
@@ -103,7 +106,7 @@ test("the cold store has a month without gaps, and one excursion where its curve
   const distances = slices.filter(({ max }) => max > 8).map(({ at }) => Math.abs(Date.parse(at) - Date.parse(excursions[0].from)));
   assert.ok(distances.length > 0 && distances.every((distance) => distance < DAY / 8), String(distances));
   const page = await demo.page();
-  await page.goto(`${demo.address}/seat/olga?/monitors/plant/cold-store`);
+  await page.goto(`${demo.address}/seat/olga@plant?/monitors/plant/cold-store`);
   await page.getByRole("link", { name: "30 days" }).click();
   await sleep(SETTLE_TIME);
   await screenshot(page, "demo-cold-store");
@@ -154,12 +157,11 @@ test("a lorry goes through camera, scale, ERP and ticket", async () => {
 });
 
 test("a lorry that is abandoned at any step leaves no driver inside, no dock taken and no work", async () => {
-  const read = async (/** @type {string} */ path) => (await demo.api(path, undefined, undefined, ["plant"])).data;
   const left = async () => ({
-    visitors: (await read("/visits?site=plant&state=waiting,inside,away")).length,
-    work: (await read("/work-items?site=plant")).length,
-    docks: (await read("/pools/plant-docks")).usage.in_use,
-    lorries: (await read("/registers/lorry/entries?site=plant&state=open")).length,
+    visitors: (await readAtPlant("/visits?site=plant&state=waiting,inside,away")).length,
+    work: (await readAtPlant("/work-items?site=plant")).length,
+    docks: (await readAtPlant("/pools/plant-docks")).usage.in_use,
+    lorries: (await readAtPlant("/registers/lorry/entries?site=plant&state=open")).length,
   });
   const atFirst = await left();
   const steps = ["book", "cut", "arrive", "sign", "weigh", "unload", "leave"];
