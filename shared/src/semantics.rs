@@ -103,6 +103,8 @@ pub const REGISTERS: u32 = 4;
 pub const EMERGENCY_PLANS: u32 = 4;
 /// Lists in the keys `card_format` and `facility`.
 pub const SEVERAL_CARD_FORMATS: u32 = 4;
+/// The action `UndoCheckIn` of a visit.
+pub const UNDONE_CHECK_INS: u32 = 4;
 
 /// Features that are newer than the baseline: (where, name, version).
 ///

@@ -64,6 +64,8 @@ step_kinds! {
     /// Its text is the typed name. A signature on paper has none.
     Signed "signed",
     Arrived "arrived",
+    /// The check-in was a mistake, and the visitor is expected again.
+    CheckInUndone "check-in-undone",
     /// The visitor came after the booked end, which was moved.
     Late "late",
     /// The pass opens before the booked time.

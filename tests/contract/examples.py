@@ -157,6 +157,8 @@ def use_visits(call):
     call("changeVisit", {"until": (now + timedelta(hours=6)).isoformat()}, id=later)
     call("cancelVisit", {"reason": "Postponed"}, id=absent)
     call("checkInAtKiosk", {"code": call("showVisit", id=kim)["journey"]["code"]})
+    call("checkInVisitor", {}, id=vera)
+    call("undoVisitorCheckIn", id=vera)
     call("checkInVisitor", {"id_checked": True}, id=vera)
     call("checkInVisitor", {}, id=later)
     for visit in [vera, kim, later]:

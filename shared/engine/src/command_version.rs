@@ -3,10 +3,11 @@
 
 use super::command::{
     AntiPassbackCommand, CallsCommand, ChangeCommand, ClientAuditAction, Command, IdentityCommand, MemberCommand, MusterCommand,
-    OperatorAction, RelayCommand, SecretCommand, SiteCommand, StagedCommand, UplinkCommand, WorkItemAction,
+    OperatorAction, RelayCommand, SecretCommand, SiteCommand, StagedCommand, UplinkCommand, VisitCommand, WorkItemAction,
 };
 use super::state::State;
 use super::state::identity::{ApiToken, TokenChange};
+use super::state::journey::VisitAction;
 use super::state::pending_change::FlowAction;
 use crate::Rejection;
 use crate::core::semantics::require;
@@ -123,6 +124,9 @@ impl Command {
             | Self::Feed(_)
             | Self::SkipEntry(_)
             | Self::Erase { .. } => SECOND,
+            Self::Visit(command) if matches!(**command, VisitCommand::Act { action: VisitAction::UndoCheckIn, .. }) => {
+                spalla_shared::semantics::UNDONE_CHECK_INS
+            }
             Self::Visit(_) | Self::WatchList(_) => JOURNEYS,
             Self::People { .. } => spalla_shared::semantics::GOVERNANCE,
             Self::Planned { command, .. } => command.since().max(spalla_shared::semantics::PLANS),

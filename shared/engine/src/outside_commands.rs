@@ -136,6 +136,7 @@ impl Texts for VisitCommand {
                 VisitAction::Remind
                 | VisitAction::ScreenAgain
                 | VisitAction::CheckIn { .. }
+                | VisitAction::UndoCheckIn
                 | VisitAction::CheckId { .. }
                 | VisitAction::CheckDocument(_)
                 | VisitAction::RequestBadge { .. }

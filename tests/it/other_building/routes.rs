@@ -132,6 +132,7 @@ pub const REFUSED: &[(&str, &str)] = &[
     ("ResendVisitPass", "/visits/INSTANCE/send-pass"),
     ("CorrectVisit", "/visits/INSTANCE/correct {}"),
     ("CheckInVisitor", "/visits/INSTANCE/check-in {}"),
+    ("UndoVisitorCheckIn", "/visits/INSTANCE/undo-check-in"),
     ("OpenVisitEarly", "/visits/INSTANCE/open-early"),
     ("CheckVisitorId", r#"/visits/INSTANCE/id-check {"valid": true}"#),
     ("ScanVisitorId", r#"/visits/INSTANCE/id-document {"scan": ""}"#),

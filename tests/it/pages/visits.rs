@@ -84,6 +84,7 @@ async fn visits_are_handled_among_many_others() {
     building.a_block_stops_the_pass_of_a_visit_whose_name_was_corrected().await;
     building.a_visitor_whom_security_rejects_inside_stays_listed().await;
     building.the_desk_undoes_only_a_check_out_that_has_kept_the_pass().await;
+    building.a_wrong_check_in_is_undone_and_the_visitor_can_still_come().await;
     building.the_desk_flags_a_visitor_whose_address_is_denied().await;
     building.visitors_see_the_brand_and_their_own_hours().await;
     building.a_rule_of_the_flow_is_shown_at_its_field_in_every_language().await;
@@ -272,6 +273,22 @@ impl Building {
             result.contains("Uma Undo is checked out.") && result.contains("Is here again") && !result.contains("</button>"),
             "{result}"
         );
+    }
+
+    async fn a_wrong_check_in_is_undone_and_the_visitor_can_still_come(&self) {
+        let new = json!({ "visitor": { "name": "Mario Mistake" }, "host": "zoe" });
+        let id = self.rita.api.post("/visits", &new).await.data()["id"].as_str().expect("an id").to_owned();
+        let mario = format!("/visits/{id}");
+        for _ in 0..2 {
+            let desk = self.rita.submit("/visits", &format!("{mario}/check-in"), &[("list", "yes")]).await.text;
+            let result = between(&desk, "id=\"desk-result\"", "</div>");
+            assert!(result.contains("Mario Mistake is checked in.") && result.contains("/undo-check-in\""), "{result}");
+            wait_for(&self.rita, &mario, "Admit Mario Mistake?").await;
+            self.rita.submit(&mario, &format!("{mario}/undo-check-in"), &[]).await;
+            let page = wait_for(&self.rita, &mario, "Check-in undone").await;
+            assert!(!page.contains("Admit Mario Mistake?") && self.visit(&mario).await["data"]["state"] == "expected", "{page}");
+        }
+        assert_eq!(self.rita.api.post(&format!("{mario}/cancel"), &json!({})).await.status, 200);
     }
 
     async fn the_desk_flags_a_visitor_whose_address_is_denied(&self) {

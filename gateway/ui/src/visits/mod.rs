@@ -25,7 +25,7 @@ use serde::Deserialize;
 use serde_json::json;
 use spalla_api::access::visits::actions::{
     CancelVisit, CheckInVisitor, CheckOutVisitor, CheckVisitorId, DocumentCheck, OpenVisitEarly, ReadVisitPass, RecordVisitorLeft,
-    RemindHost, RemindVisitor, ResendVisitPass, SignForVisitor, VisitCancellation, VisitCheckIn, VisitCheckOut,
+    RemindHost, RemindVisitor, ResendVisitPass, SignForVisitor, UndoVisitorCheckIn, VisitCancellation, VisitCheckIn, VisitCheckOut,
 };
 use spalla_api::access::visits::booking::{ChangeVisit, VisitChange};
 use spalla_api::access::visits::guests::NewVisitorSignature;
@@ -67,8 +67,8 @@ struct ListQuery {
     /// Not empty: only those of which the person is the host.
     mine: String,
     after: String,
-    /// The visit that has just been checked out.
-    left: String,
+    /// The visit that has just been checked in or out.
+    moved: String,
     /// What is being typed into the search of the desk.
     typed: String,
 }
@@ -78,7 +78,7 @@ async fn list(client: Client, Query(query): Query<ListQuery>) -> Result<Response
     let permissions = client.me().await?.permissions;
     let is_staff = permissions.contains(&Verb::View);
     let is_plain = [&query.state, &query.search, &query.day, &query.visitor].iter().all(|text| text.trim().is_empty());
-    let desk = Desk { site: &query.site, is_mine: !is_staff || !query.mine.is_empty(), left: &query.left, typed: &query.typed };
+    let desk = Desk { site: &query.site, is_mine: !is_staff || !query.mine.is_empty(), moved: &query.moved, typed: &query.typed };
     if is_plain && let Some(page) = visit_desk::page(&client, desk).await? {
         return Ok(page);
     }
@@ -200,13 +200,15 @@ async fn act(client: Client, Path((id, action)): Path<(String, String)>, Form(fo
     let visit = format!("/visits/{}", segment(&id));
     let is_set = |text: &String| !text.is_empty();
     // The desk offers the way back.
-    let left = if action == "check-out" && is_set(&form.list) { format!("left={}&", segment(&id)) } else { String::new() };
+    let has_moved = matches!(&*action, "check-in" | "check-out") && is_set(&form.list);
+    let moved = if has_moved { format!("moved={}&", segment(&id)) } else { String::new() };
     let changed = match &*action {
         "cancel" => {
             let body = VisitCancellation { reason: Some(form.reason), series: is_set(&form.series) };
             Some(client.call(CancelVisit { id, body }).await?)
         }
         "check-in" => Some(client.call(CheckInVisitor { id, body: VisitCheckIn { id_checked: is_set(&form.id_checked) } }).await?),
+        "undo-check-in" => Some(client.call(UndoVisitorCheckIn { id }).await?),
         "check-out" | "left" => {
             let body = VisitCheckOut { returns: is_set(&form.returns) };
             Some(match client.call(CheckOutVisitor { id: id.clone(), body }).await {
@@ -240,13 +242,13 @@ async fn act(client: Client, Path((id, action)): Path<(String, String)>, Form(fo
         _ => &action,
     };
     let page = if is_set(&form.list) { client.address.clone() } else { visit };
-    Ok(Redirect::to(&with_notice(super::session::local_path(&page), &left, done)).into_response())
+    Ok(Redirect::to(&with_notice(super::session::local_path(&page), &moved, done)).into_response())
 }
 
 /// The desk stays open all day, so its address can have the notice of an earlier action. `added`: parameters, each with a `&` after it.
 fn with_notice(page: &str, added: &str, done: &str) -> String {
     let (path, query) = page.split_once('?').unwrap_or((page, ""));
-    let is_kept = |part: &&str| !part.is_empty() && !["done=", "shown=", "left="].into_iter().any(|name| part.starts_with(name));
+    let is_kept = |part: &&str| !part.is_empty() && !["done=", "shown=", "moved="].into_iter().any(|name| part.starts_with(name));
     let kept: String = query.split('&').filter(is_kept).flat_map(|part| [part, "&"]).collect();
     format!("{path}?{kept}{added}done=visit-{done}")
 }

@@ -23,14 +23,14 @@ pub struct Desk<'a> {
     pub site: &'a str,
     /// The visitors of the person on any day, instead of all of today.
     pub is_mine: bool,
-    /// The id of the visit that has just been checked out.
-    pub left: &'a str,
+    /// The id of the visit that has just been checked in or out.
+    pub moved: &'a str,
     /// What is being typed into the search. It chooses the rows of columns that are too long for the page, but changes no total.
     pub typed: &'a str,
 }
 
 /// `None`: an older gateway cannot select these visits.
-pub async fn page(client: &Client, Desk { site, is_mine, left, typed }: Desk<'_>) -> Result<Option<Response>, PageError> {
+pub async fn page(client: &Client, Desk { site, is_mine, moved, typed }: Desk<'_>) -> Result<Option<Response>, PageError> {
     let read = |states: &str, search: &str| {
         let query = VisitQuery {
             site: given(site),
@@ -74,8 +74,8 @@ pub async fn page(client: &Client, Desk { site, is_mine, left, typed }: Desk<'_>
     if is_mine && has(&open, "waiting") {
         values["questions"] = own_questions(client).await?;
     }
-    if let Some(id) = given(left) {
-        values["left"] = json!(client.call_optional(ShowVisit { id }).await.ok());
+    if let Some(id) = given(moved) {
+        values["moved"] = json!(client.call_optional(ShowVisit { id }).await.ok());
     }
     client.page("pages/visit_desk.html", values).await.map(Some)
 }

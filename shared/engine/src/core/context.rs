@@ -34,6 +34,8 @@ pub struct ApplyContext<'a> {
     pub wakeups: VecDeque<(Owner, Result<Value, Problem>)>,
     /// Events that this entry produced (`emit`, lifecycle, access decisions). Flows receive them within the same entry.
     pub events: VecDeque<Event>,
+    /// Flows that no longer belong to their visit. The interpreter cancels them before it starts the next ones.
+    pub replaced_flows: VecDeque<InstanceId>,
     /// Visits whose flow the interpreter starts before the entry ends.
     pub visits_without_flow: VecDeque<InstanceId>,
     /// Passes whose visit has yet to record who has revoked them.
@@ -59,6 +61,7 @@ impl<'a> ApplyContext<'a> {
             wakeups: VecDeque::new(),
             events: VecDeque::new(),
             revoked_passes: VecDeque::new(),
+            replaced_flows: VecDeque::new(),
             visits_without_flow: VecDeque::new(),
             people: ChangedPeople::default(),
             findings: Findings::Released,

@@ -9,6 +9,7 @@ use crate::doors::door_control;
 use crate::emergencies::{muster, plans};
 use crate::flows::interpreter::Interpreter;
 use crate::flows::reading_changes;
+use crate::record::InstanceStatus;
 use crate::state::access_snapshot::AccessSnapshot;
 use crate::state::lineage::Lineage;
 use crate::visits::{doors as visit_doors, flow_start, register};
@@ -74,7 +75,9 @@ pub(crate) fn handle(interpreter: &mut Interpreter, event: &Event, historical: b
 pub(crate) fn run_until_idle(interpreter: &mut Interpreter) {
     loop {
         interpreter.run_until_idle();
-        if let Some(visit) = interpreter.context.visits_without_flow.pop_front() {
+        if let Some(flow) = interpreter.context.replaced_flows.pop_front() {
+            interpreter.end_instance(&flow, InstanceStatus::Cancelled, Value::Null, None);
+        } else if let Some(visit) = interpreter.context.visits_without_flow.pop_front() {
             flow_start::start(interpreter, &visit);
         } else if let Some((pass, by)) = interpreter.context.revoked_passes.pop_front() {
             register::record_revocation(interpreter.context, &pass, by);

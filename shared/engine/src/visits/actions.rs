@@ -4,6 +4,7 @@ use super::conditions::{self, Obstacle};
 use super::hours::{self, Hours};
 use super::recognition::{has_name, name_id};
 use super::register::{self, is_building};
+use super::undo;
 use crate::Rejection;
 use crate::command::{Accepted, Reply};
 use crate::core::context::ApplyContext;
@@ -35,6 +36,10 @@ pub(crate) fn act(context: &mut ApplyContext, ids: &[InstanceId], action: &Visit
         let visit = context.state.kept_visit(id).filter(|visit| visit.journey.is_some());
         let mut visit = visit.map(Cow::into_owned).ok_or_else(|| Rejection::new("not-found", format!("there is no visit `{id}`")))?;
         check_room(context.state, &visit, ids.len())?;
+        let is_undone = *action == VisitAction::UndoCheckIn && visit.state != VisitState::Expected;
+        if is_undone && !undo::can_undo_check_in(context.state, id, &visit) {
+            return Err(conflict("this check-in can no longer be undone; check the visitor out instead"));
+        }
         let request = VisitRequest { action: action.clone(), by: by.clone(), at: context.time_of_day(), is_quiet: number + 1 < ids.len() };
         let steps = perform(context.state, context.time_of_day(), &mut visit, &request)?;
         if !steps.is_empty() {
@@ -95,6 +100,9 @@ pub(super) fn submit(context: &mut ApplyContext, id: &InstanceId, mut visit: Vis
         let correction = steps.iter().find(|step| step.kind == StepKind::Corrected);
         let withdrawal = correction.and_then(|step| withdraw_misdirected_pass(context, id, &mut visit, &step.by));
         steps.extend(withdrawal);
+        if let Some(undone) = steps.iter().find(|step| step.kind == StepKind::CheckInUndone) {
+            undo::end_reception(context, &mut visit, &undone.by);
+        }
         let is_due = visit.arrived_at.is_some() || register::flow_start(id, &visit).is_none_or(|start| start <= context.time_of_day());
         if is_due && !visit.state.has_ended() && visit.journey.as_ref().is_some_and(|journey| journey.instance.is_none()) {
             context.visits_without_flow.push_back(id.clone());
@@ -200,15 +208,25 @@ impl Change<'_> {
                 Err(conflict("the visitor is in the building; check the visitor out instead"))
             }
             (VisitAction::Cancel { reason }, _) => Ok(self.cancel(reason.clone())),
-            (VisitAction::CheckIn { .. } | VisitAction::CheckId { .. } | VisitAction::CheckDocument(_) | VisitAction::OpenEarly, _)
-                if !self.is_building =>
-            {
+            (
+                VisitAction::CheckIn { .. }
+                | VisitAction::UndoCheckIn
+                | VisitAction::CheckId { .. }
+                | VisitAction::CheckDocument(_)
+                | VisitAction::OpenEarly,
+                _,
+            ) if !self.is_building => {
                 Err(conflict("only the building can receive a visitor, and it cannot be reached from here; use its own gateway"))
             }
             (VisitAction::CheckIn { proof, is_id_checked }, _) => {
                 let mut steps = self.check_in(*proof);
                 steps.extend(is_id_checked.then(|| self.check_id(true)).flatten());
                 Ok(steps)
+            }
+            (VisitAction::UndoCheckIn, Expected) => Ok(Vec::new()),
+            (VisitAction::UndoCheckIn, _) => {
+                undo::forget_arrival(self.visit, self.journey);
+                Ok(vec![self.step(StepKind::CheckInUndone)])
             }
             (VisitAction::CheckId { is_valid }, _) => Ok(self.check_id(*is_valid).into_iter().collect()),
             (VisitAction::CheckDocument(document), _) => Ok(self.check_document(document)),

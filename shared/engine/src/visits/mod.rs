@@ -16,6 +16,7 @@
 //! | `register` | stores and removes visits, records steps, wakes flows |
 //! | `ended` | takes ended visits out of the mesh state |
 //! | `actions` | what people do with a visit |
+//! | `undo` | takes a wrong check-in back |
 //! | `doors`, `clock` | what devices and the time do with it |
 //! | `entry` | new visits |
 //! | `namesakes` | what a block means for other visits with that name |
@@ -40,6 +41,7 @@ mod paused_flow;
 mod queries;
 pub mod recognition;
 pub mod register;
+pub mod undo;
 pub(crate) mod view;
 pub mod watch_list;
 

@@ -7,6 +7,7 @@ mod names;
 mod namesakes;
 mod paused_flow;
 mod remote_check_out;
+mod undo;
 
 use super::hours::Hours;
 use super::recognition::known_visitor;

@@ -56,6 +56,15 @@ endpoints! {
         access: Needs(Verb::Start, Scope::Any),
     }
 
+    /// Takes back the check-in of an invited visitor who has not come. The pass and the open questions end, and the visitor is expected again.
+    UndoVisitorCheckIn {
+        route: POST "/api/v1/visits/{id}/undo-check-in",
+        path: { id: String },
+        response: Data<VisitChanged>,
+        errors: { 409: "The visitor has passed a door or has left, a check has found something, or the building cannot be reached" },
+        access: Needs(Verb::Start, Scope::Any),
+    }
+
     /// Lets the pass of an admitted visitor open before the booked time: until then if that is today, else for the booked length, at most four hours.
     OpenVisitEarly {
         route: POST "/api/v1/visits/{id}/open-early",

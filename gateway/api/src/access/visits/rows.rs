@@ -134,6 +134,9 @@ pub struct JourneyRow {
     /// The pass can be sent to the visitor again.
     #[serde(default)]
     pub can_resend_pass: bool,
+    /// The check-in can be taken back.
+    #[serde(default)]
+    pub can_undo_check_in: bool,
     /// A door of the building has accepted the pass.
     #[serde(default)]
     pub has_entered: bool,

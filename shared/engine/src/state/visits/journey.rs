@@ -241,6 +241,8 @@ pub enum VisitAction {
         proof: Proof,
         is_id_checked: bool,
     },
+    /// The visitor is expected again, and the visit gets a new flow.
+    UndoCheckIn,
     CheckId {
         is_valid: bool,
     },

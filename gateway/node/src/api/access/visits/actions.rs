@@ -9,7 +9,7 @@ use crate::auth::Principal;
 use crate::visits::Register;
 use spalla_api::access::visits::actions::{
     CancelVisit, CheckInVisitor, CheckOutVisitor, CheckVisitorId, OpenVisitEarly, ReadVisitPass, RecordVisitorLeft, RemindHost,
-    RemindVisitor, ResendVisitPass, SignForVisitor,
+    RemindVisitor, ResendVisitPass, SignForVisitor, UndoVisitorCheckIn,
 };
 use spalla_api::access::visits::guests::GuestResponse;
 use spalla_api::access::visits::rows::VisitChanged;
@@ -39,6 +39,7 @@ pub fn routes() -> Routes {
         .serve(remind_host)
         .serve(resend_pass)
         .serve(check_in)
+        .serve(undo_check_in)
         .serve(open_early)
         .serve(check_id)
         .serve(sign)
@@ -106,6 +107,10 @@ async fn send_again(
 
 async fn check_in(app: App, principal: Principal, CheckInVisitor { id, body }: CheckInVisitor) -> Response {
     act(&app, principal, id, Rights::receives, VisitAction::CheckIn { proof: Proof::Staff, is_id_checked: body.id_checked }).await
+}
+
+async fn undo_check_in(app: App, principal: Principal, UndoVisitorCheckIn { id }: UndoVisitorCheckIn) -> Response {
+    act(&app, principal, id, Rights::receives, VisitAction::UndoCheckIn).await
 }
 
 async fn open_early(app: App, principal: Principal, OpenVisitEarly { id }: OpenVisitEarly) -> Response {

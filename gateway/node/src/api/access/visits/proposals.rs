@@ -45,7 +45,9 @@ pub async fn act(app: &App, visits: &[(InstanceId, Visit)], action: VisitAction,
     }
     let site = visit.site.as_ref();
     let group = match action {
-        VisitAction::CheckIn { .. } | VisitAction::CheckId { .. } | VisitAction::CheckDocument(_) => building(app, site)?,
+        VisitAction::CheckIn { .. } | VisitAction::UndoCheckIn | VisitAction::CheckId { .. } | VisitAction::CheckDocument(_) => {
+            building(app, site)?
+        }
         _ => app.visits().building(site).cloned().unwrap_or_else(|| app.group.clone()),
     };
     for (id, visit) in visits {

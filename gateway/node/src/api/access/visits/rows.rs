@@ -17,6 +17,7 @@ use spalla_engine::people::lifecycle::has_left;
 use spalla_engine::state::journey::{IdDocument, Journey, Step, StepKind};
 use spalla_engine::state::visit::Visit;
 use spalla_engine::visits::hours::{self, Hours};
+use spalla_engine::visits::undo;
 use spalla_shared::id::{Actor, InstanceId};
 use spalla_shared::time::{DAY_MS, Timestamp};
 use std::sync::Arc;
@@ -80,6 +81,7 @@ fn row(app: &App, rights: &Rights, id: &InstanceId, visit: &Visit) -> VisitRow {
             pass_revoked: is_pass_revoked,
             asks_host: asks_host && !has_host_left(mesh, visit),
             can_resend_pass,
+            can_undo_check_in: !blocked && !is_pass_revoked && undo::can_undo_check_in(mesh, id, visit),
             visit_kind: kinds::row(app, mesh, visit, rights.changes(visit)),
             ..row
         }),
@@ -154,6 +156,7 @@ fn journey_row(mesh: &State, rights: &Rights, visit: &Visit, journey: &Journey, 
         asks_host: false,
         reminded_at: journey.last(StepKind::HostReminded).map(Time),
         can_resend_pass: false,
+        can_undo_check_in: false,
         has_entered: journey.has_entered(),
         visit_kind: None,
     }
