@@ -149,6 +149,10 @@ impl Host for Subjects {
         registers::stages::task_started(context, id, task);
     }
 
+    fn task_skipped(&self, context: &mut ApplyContext, id: &InstanceId, task: &Task) {
+        registers::stages::task_skipped(context, id, task);
+    }
+
     fn task_completed(&self, context: &mut ApplyContext, id: &InstanceId, task: &Task, output: &Value) -> Result<(), Problem> {
         registers::stages::task_completed(context, id, task, output)
     }

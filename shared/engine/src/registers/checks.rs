@@ -24,6 +24,8 @@ pub fn check_flow(register: &Register, plan: &Plan) -> Result<(), String> {
 }
 
 fn check_task(register: &Register, task: &Task) -> Result<(), String> {
+    // An unknown field is empty, so a condition on it would leave its step out for ever.
+    values::fields_read_by(&task.definition).iter().try_for_each(|name| check_field(register, name, &[]))?;
     if let Some(stage) = Stage::of(task).filter(|stage| stage.target_ms().is_none())
         && let Some(target) = &stage.target
     {

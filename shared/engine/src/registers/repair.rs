@@ -1,7 +1,7 @@
 //! What the owner of a register can do with an open entry. None of it skips a policy, an approval, a credential or a signature.
 
 use super::waiting::{self, Waiting};
-use super::{entries, master_data, stages};
+use super::{entries, master_data, stages, values};
 use crate::Rejection;
 use crate::command::{Accepted, EntryAction, OperatorAction, Reply};
 use crate::core::{trace, work_items};
@@ -17,7 +17,6 @@ use spalla_shared::field::FieldType;
 use spalla_shared::flow::plan::{ARRIVAL, MEASURE, Plan, TaskKind, Template};
 use spalla_shared::id::{Actor, InstanceId};
 use spalla_shared::resource::Register;
-use spalla_shared::unicode::Letter;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -165,19 +164,13 @@ fn ask_again(interpreter: &mut Interpreter, register: &Register, id: &InstanceId
         Some((function @ ("human.approval" | "human.task"), with)) if wait.awaited_function().is_some() => {
             let covered = stages::covered_fields(register, entry, function, with).unwrap_or_default();
             let is_shown = covered.iter().map(|field| &**field).chain(stages::named_fields(with, "show")).any(is_changed);
-            is_shown || fields_read_by(&wait.task.definition).iter().any(|field| is_changed(field))
+            let read = wait.task.definition.get("with").map(values::fields_read_by).unwrap_or_default();
+            is_shown || read.iter().any(|field| is_changed(field))
         }
         _ => false,
     };
     let tokens: Vec<u32> = waiting::tasks(state, id).iter().filter(shows_old_value).map(|wait| wait.number).collect();
     tokens.into_iter().for_each(|token| interpreter.restart_task(id, token));
-}
-
-/// The names after `$entry.` in the arguments of a task.
-fn fields_read_by(definition: &Value) -> Vec<String> {
-    let arguments = definition.get("with").map(Value::to_json).unwrap_or_default();
-    let name = |rest: &str| rest.chars().take_while(|letter| letter.is_letter_or_digit() || *letter == '_').collect();
-    arguments.split("$entry.").skip(1).map(name).collect()
 }
 
 /// Approvals from that task on no longer count, and neither do signatures, or the access that was given after them.

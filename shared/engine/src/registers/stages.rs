@@ -46,6 +46,21 @@ pub(crate) fn task_started(context: &mut ApplyContext, id: &InstanceId, task: &T
     clock::review(context, id);
 }
 
+/// Leaving an approval out is a decision about the fields of its condition, and a correction of them undoes it like an approval.
+pub(crate) fn task_skipped(context: &mut ApplyContext, id: &InstanceId, task: &Task) {
+    let Some(plan) = context.state.instances.get(id).and_then(|instance| context.state.plans.get(&instance.flow)).cloned() else { return };
+    let is_approval = |inner: &Task| matches!(inner.function_call(), Some(("human.approval", _)));
+    let has_approval = plan.tasks.iter().any(|inner| is_approval(inner) && contains(task, inner));
+    let fields = task.definition.get("if").map(values::fields_read_by).unwrap_or_default();
+    if has_approval
+        && !fields.is_empty()
+        && let Some((_, top)) = top_level_task(&plan, task)
+        && let Some(run) = context.state.run_mut(id)
+    {
+        run.approved.entry(top.name.clone()).or_default().extend(fields.into_iter().map(Arc::from));
+    }
+}
+
 /// Of a task that is to run again. They were given for the values of that time.
 pub(super) fn remove_signatures(context: &mut ApplyContext, id: &InstanceId, task: &Task) {
     let Some(("human.task" | "human.approval", with)) = task.function_call() else { return };
@@ -126,6 +141,10 @@ pub(super) fn named_fields<'a>(with: &'a Template, argument: &str) -> impl Itera
 
 /// The top-level task that is or contains `task`, with its position.
 pub(super) fn top_level_task<'a>(plan: &'a Plan, task: &Task) -> Option<(u32, &'a Task)> {
-    let contains = |top: &Task| task.reference.strip_prefix(&*top.reference).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
-    (0..).zip(&plan.root).filter_map(|(position, top)| Some((position, plan.task(*top)?))).find(|(_, top)| contains(top))
+    (0..).zip(&plan.root).filter_map(|(position, top)| Some((position, plan.task(*top)?))).find(|(_, top)| contains(top, task))
+}
+
+/// A task contains itself.
+fn contains(outer: &Task, inner: &Task) -> bool {
+    inner.reference.strip_prefix(&*outer.reference).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }

@@ -11,6 +11,7 @@ use spalla_shared::resource::Register;
 use spalla_shared::time::Timestamp;
 use spalla_shared::time::signed::DAY_MS;
 use spalla_shared::time_zone::{TimeZoneRules, WallTime};
+use spalla_shared::unicode::Letter;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
@@ -112,4 +113,10 @@ pub(super) fn instant(entry: &RegisterEntry, name: &str, zone: &TimeZoneRules) -
 
 pub(super) fn field_of_instant(name: &str) -> &str {
     name.strip_suffix(".from").or_else(|| name.strip_suffix(".until")).unwrap_or(name)
+}
+
+/// The names after `$entry.` in a part of a flow.
+pub(super) fn fields_read_by(part: &Value) -> Vec<String> {
+    let name = |rest: &str| rest.chars().take_while(|letter| letter.is_letter_or_digit() || *letter == '_').collect::<String>();
+    part.to_json().split("$entry.").skip(1).map(name).filter(|name| !name.is_empty()).collect()
 }

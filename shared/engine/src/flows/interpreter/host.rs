@@ -39,8 +39,10 @@ pub(crate) trait Host {
     /// The entry that a start of a flow with a register would open.
     fn new_entry(&self, state: &State, plan: &Plan, site: Option<&SiteId>, input: &Value, by: &Actor) -> Result<RegisterEntry, Rejection>;
     fn entry_opened(&self, context: &mut ApplyContext, id: &InstanceId, entry: RegisterEntry);
-    /// Only for a flow with a register, as the next two.
+    /// Only for a flow with a register, as the next three.
     fn task_started(&self, context: &mut ApplyContext, id: &InstanceId, task: &Task);
+    /// Its condition was false.
+    fn task_skipped(&self, context: &mut ApplyContext, id: &InstanceId, task: &Task);
     /// `output` is the raw one. An error fails the task.
     fn task_completed(&self, context: &mut ApplyContext, id: &InstanceId, task: &Task, output: &Value) -> Result<(), Problem>;
     /// A current event that some flow is interested in.

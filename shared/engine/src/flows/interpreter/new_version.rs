@@ -13,8 +13,23 @@ use spalla_shared::value::Value;
 impl Interpreter<'_, '_> {
     /// To be called between two tasks. Returns the next task if the instance has moved to another version.
     pub(super) fn take_new_version(&mut self, cursor: &mut Cursor, then: &Then) -> Option<TaskId> {
+        let [Frame::List { list: TaskList::Root, index }] = *cursor.token.frames.as_slice() else { return None };
+        self.change_version(cursor, |old, new| entrance(old, index as usize, then, new))
+    }
+
+    /// The same for an entry that is about to run the top-level task `task` again.
+    pub(super) fn repeat_in_new_version(&mut self, cursor: &mut Cursor, task: TaskId) -> Option<TaskId> {
+        self.change_version(cursor, |old, new| {
+            let position = position_in(new, old, task)?;
+            // A step that was still to come must not be left behind.
+            let mut later = old.root.iter().skip_while(|own| **own != task).filter_map(|own| position_in(new, old, *own));
+            later.all(|other| other >= position).then_some(position)
+        })
+    }
+
+    /// `find_position` gets the old and the new version.
+    fn change_version(&mut self, cursor: &mut Cursor, find_position: impl FnOnce(&Plan, &Plan) -> Option<usize>) -> Option<TaskId> {
         let register = &cursor.plan.process.as_ref()?.register;
-        let [Frame::List { list: TaskList::Root, index }] = cursor.token.frames.as_slice() else { return None };
         let state = &*self.context.state;
         let old = cursor.plan.clone();
         let new = state.current_flow_of_register(register).filter(|new| new.key != old.key && new.runs_in(&state.group))?.clone();
@@ -24,7 +39,7 @@ impl Interpreter<'_, '_> {
         if is_in_doubt || !state.missing_settings(&new.key, site.as_ref()).is_empty() {
             return None;
         }
-        let position = entrance(&old, *index as usize, then, &new)?;
+        let position = find_position(&old, &new)?;
         let task = *new.root.get(position)?;
 
         let instance = self.instance_mut(&cursor.id)?;
@@ -59,10 +74,7 @@ pub(crate) fn entrance(old: &Plan, position: usize, then: &Then, new: &Plan) -> 
 
 /// The position in `new` of what follows the top-level task that is at `position` in `old`, and has ended with `then`.
 fn next_in_version(old: &Plan, position: usize, then: &Then, new: &Plan) -> Option<usize> {
-    let find = |task: TaskId| {
-        let name = &old.task(task)?.name;
-        new.root.iter().position(|task| new.task(*task).is_some_and(|task| task.name == *name))
-    };
+    let find = |task: TaskId| position_in(new, old, task);
     match then {
         Then::Task(target) => find(*target),
         Then::Continue => {
@@ -74,4 +86,10 @@ fn next_in_version(old: &Plan, position: usize, then: &Then, new: &Plan) -> Opti
         }
         Then::Exit | Then::End => None,
     }
+}
+
+/// Where `new` has the top-level task that is `task` in `old`.
+fn position_in(new: &Plan, old: &Plan, task: TaskId) -> Option<usize> {
+    let name = &old.task(task)?.name;
+    new.root.iter().position(|task| new.task(*task).is_some_and(|task| task.name == *name))
 }

@@ -52,7 +52,7 @@ impl Interpreter<'_, '_> {
         self.resume_after(cursor, &then, output.clone());
     }
 
-    /// Ends all current tasks, and starts the top-level task at `position` with the input of the flow.
+    /// Ends all current tasks, and starts the top-level task at `position` with the input of the flow, in its current version if that has it.
     pub fn go_back(&mut self, id: &InstanceId, position: u32) {
         let Some(instance) = self.instance(id) else { return };
         let input = instance.input.clone();
@@ -65,6 +65,7 @@ impl Interpreter<'_, '_> {
         if let Some(run) = self.context.state.run_mut(id) {
             run.hold_repetitions();
         }
+        let task = self.repeat_in_new_version(&mut cursor, task).unwrap_or(task);
         self.resume_with(cursor, NextStep::Enter { task, input });
     }
 

@@ -50,6 +50,9 @@ impl Interpreter<'_, '_> {
             }
             Ok(false) => {
                 self.trace(&cursor, "skipped", Value::Null);
+                if plan.process.is_some() {
+                    self.host.task_skipped(self.context, &cursor.id, task);
+                }
                 let input = cursor.top().map(|frame| frame.raw_input.clone()).unwrap_or_default();
                 cursor.token.frames.pop();
                 self.continue_after(cursor, &Then::Continue, input)

@@ -235,3 +235,47 @@ fn an_erasure_removes_the_personal_files_of_a_closed_entry() {
 fn signed() -> String {
     format!(r#"{{"signed": {{"file": "{}", "name": "signature.png", "type": "image/png", "size": 1}}}}"#, "a".repeat(64))
 }
+
+#[test]
+fn a_correction_brings_back_an_approval_that_the_wrong_value_has_left_out() {
+    let plain = APPROVE.replace("{ call", "{ if: $entry.gross > 100, call");
+    let nested = format!("large: {{ if: $entry.gross > 100, do: [ {{ {APPROVE} }} ] }}");
+    for approval in [plain, nested] {
+        for (correction, expected) in [(r#"{"gross": 2400}"#, "Approve"), (r#"{"gross": 3}"#, "One"), (r#"{"tare": 2400}"#, "One")] {
+            let mut yard = yard(&[&approval, &step("One")]);
+            let id = yard.start(r#"{"plate": "A 1", "gross": 2.4}"#);
+            yard.correct(&id, correction).unwrap();
+            assert_eq!((yard.stage(&id), yard.titles().len()), (expected.into(), 1), "{approval}: {correction}");
+        }
+    }
+}
+
+#[test]
+fn a_stage_is_repeated_in_the_current_version_unless_that_would_leave_a_step_behind() {
+    let deputy = APPROVE.replace("role:boss", "role:deputy");
+    let one = step("One");
+    for (tasks, expected) in [([&*deputy, &*one], "role:deputy"), ([&*one, &*deputy], "role:boss")] {
+        let mut yard = yard(&[APPROVE, &one]);
+        let id = yard.start(r#"{"plate": "A 1"}"#);
+        let mut yard = Harness { at: yard.at, ..Harness::of(yard.state, &[&flow(2, &tasks)]) };
+        yard.change(&id, EntryAction::Back { stage: "Approve".into() }).unwrap();
+        let recipients: Vec<&str> = yard.state.work_items.values().map(|item| &*item.to).collect();
+        assert_eq!(recipients, [expected]);
+    }
+}
+
+#[test]
+fn no_field_that_a_flow_reads_can_be_removed() {
+    let readers = [
+        APPROVE.replace("{ call", "{ if: $entry.order != null, call"),
+        POST.to_owned(),
+        "pick: { switch: [ { one: { when: $entry.order == null, then: end } } ] }".to_owned(),
+    ];
+    for reader in readers {
+        let yard = yard(&[&reader]);
+        let deploy = |text: &str| crate::declare::validation::deploy(&yard.state, resource::read(text).unwrap(), "user:owner".into());
+        assert!(deploy(&REGISTERS.replace("  - { name: back, type: day }\n", "").replace("after: Expected, ", "")).is_ok());
+        let refusal = deploy(&REGISTERS.replace("  - { name: order }\n", "").replace("after: Expected, ", "")).err();
+        assert!(format!("{refusal:?}").contains("has no field `order`"), "{reader}: {refusal:?}");
+    }
+}
