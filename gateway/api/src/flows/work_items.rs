@@ -88,6 +88,9 @@ pub struct WorkItemRow {
     pub claimed_by: Option<String>,
     pub created_at: Time,
     pub instance: Option<InstanceId>,
+    /// The name of the person who added the entry that it is about.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub requested_by: Option<String>,
     /// `approval` or `task`
     pub kind: String,
     pub title: String,

@@ -3,7 +3,7 @@
 use crate::client::Client;
 use crate::error::ApiRefusal;
 use crate::flows::predecessor::Predecessor;
-use crate::flows::{flow_text, versions};
+use crate::flows::{flow_text, ready_register, versions};
 use crate::words::translations;
 use crate::{PageError, Ui, assets, segment, settings};
 use axum::extract::{Form, Query};
@@ -124,6 +124,7 @@ async fn page(client: &Client, draft: &Draft, more: Value) -> Result<Response, P
         "predecessor": predecessor,
         "text": draft.text, "reason": draft.reason, "opened": opened, "name": draft.opened(), "versions": versions, "heading": title,
         "picture": opened.map(|_| format!("/api/v1/flows/{}/diagram", parts.join("/"))), "is_copy": false, "is_rewritten": false,
+        "is_used_by_pages": parsed["document"]["tags"]["form"].is_string(),
         "is_started_by_event": !parsed["schedule"]["on"].is_null(),
         "register": parsed["document"]["metadata"]["spalla/register"], "has_input": !parsed["input"].is_null(),
     });
@@ -253,6 +254,7 @@ async fn deploy(client: Client, Form(draft): Form<Draft>) -> Result<Response, Pa
         }
         replaced = Some(predecessor);
     }
+    let new_register = ready_register::find_missing(&client, &draft.text).await;
     let applied = client.call(ApplyResources { query, body: Yaml(text) }).await;
     // After a timeout the draft may be deployed, and two flows must not run for one register.
     let is_refused = applied.as_ref().is_err_and(|refusal| refusal.code != ErrorCode::UnknownOutcome);
@@ -262,7 +264,13 @@ async fn deploy(client: Client, Form(draft): Form<Draft>) -> Result<Response, Pa
     let mut message = match applied {
         // Four-eyes control: somebody else decides.
         Ok(result) if settings::is_pending(&result.data) => return Ok(Redirect::to("/flows?done=settings-pending").into_response()),
-        Ok(_) if !is_check => return Ok(Redirect::to("/flows?done=flow-deployed").into_response()),
+        Ok(_) if !is_check => {
+            if let Some(register) = new_register {
+                // The flow is deployed in any case. After a failure the register has its ready title, which its form can change.
+                _ = ready_register::take_title(&client, &register, &draft.text).await;
+            }
+            return Ok(Redirect::to("/flows?done=flow-deployed").into_response());
+        }
         Ok(_) => json!({ "notice": "flow-checked" }),
         Err(refusal) if refusal.status == 401 => return Err(refusal.into()),
         Err(refusal) => json!({ "problem": refusal.problem() }),

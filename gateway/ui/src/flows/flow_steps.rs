@@ -63,7 +63,13 @@ fn steps(trace: &[TraceEntry]) -> Vec<Step<'_>> {
             step.duration_ms = at.0.since(step.at.0);
         }
         match (event.as_str(), open) {
-            ("started", _) => steps.push(new("running", data["kind"].as_str().unwrap_or_default(), vec![("input", shown(&data["input"]))])),
+            ("started", earlier) => {
+                // A correction starts a task again, and the trace has no end of its earlier execution.
+                if let Some(earlier) = earlier {
+                    earlier.state = "cancelled";
+                }
+                steps.push(new("running", data["kind"].as_str().unwrap_or_default(), vec![("input", shown(&data["input"]))]));
+            }
             ("skipped", None) => steps.push(new("skipped", "", Vec::new())),
             ("called", Some(step)) => {
                 step.kind = data["function"].as_str().unwrap_or(step.kind);
@@ -86,13 +92,22 @@ mod tests {
     use super::*;
     use serde_json::json;
 
+    fn entry((second, name, event, kind): (i64, &str, &str, &str)) -> TraceEntry {
+        let at = Time(Timestamp(second * 1_000));
+        let entry = json!({ "at": at, "reference": name, "name": name, "event": event, "data": { "kind": kind }, "seq": "" });
+        serde_json::from_value(entry).unwrap()
+    }
+
+    #[test]
+    fn a_task_that_starts_again_runs_once() {
+        let trace = [(0, "ask", "started", "call"), (25, "ask", "started", "call")].map(entry);
+        let steps = waterfall(&trace, Timestamp(100_000));
+        let rows: Vec<_> = steps.iter().map(|step| (step.state, step.duration_ms)).collect();
+        assert_eq!(rows, [("cancelled", 25_000), ("running", 75_000)]);
+    }
+
     #[test]
     fn each_step_has_its_share_of_the_run_and_groups_have_no_row() {
-        let entry = |(second, name, event, kind): (i64, &str, &str, &str)| {
-            let at = Time(Timestamp(second * 1_000));
-            let entry = json!({ "at": at, "reference": name, "name": name, "event": event, "data": { "kind": kind }, "seq": "" });
-            serde_json::from_value::<TraceEntry>(entry).unwrap()
-        };
         let trace = [
             (0, "both", "started", "fork"),
             (0, "ask", "started", "call"),

@@ -7,6 +7,7 @@ pub mod flow_steps;
 pub mod flow_text;
 pub mod library;
 mod predecessor;
+mod ready_register;
 
 use crate::client::Client;
 use crate::error::ApiRefusal;

@@ -92,11 +92,8 @@ pub fn fold(form: &mut Value) {
 /// The text for what the rows get wrong in the terms of the form. The API checks the rest.
 pub fn mistake(form: &Value) -> Option<&'static str> {
     let rows = form["fields"].as_array().filter(|rows| !rows.is_empty())?;
-    let lacks_details = |row: &Value| match (row["type"].as_str(), &parts(&row["details"])[..]) {
-        (Some("choice" | "rows"), [only]) => only.contains(','),
-        (Some("choice" | "rows" | "entry"), parts) => parts.is_empty(),
-        _ => false,
-    };
+    let lacks_details =
+        |row: &Value| matches!(row["type"].as_str(), Some("choice" | "rows" | "entry")) && parts(&row["details"]).is_empty();
     let has_no_use = |row: &Value| DETAILS.iter().all(|(kind, _)| row["type"] != *kind) && !parts(&row["details"]).is_empty();
     if rows.iter().filter(|row| row["is_key"] == true).count() > 1 {
         Some("form-why-one-key")
@@ -181,8 +178,11 @@ fn details(row: &Value) -> String {
     }
 }
 
+/// Commas separate them too, unless there is a semicolon.
 fn parts(details: &Value) -> Vec<&str> {
-    details.as_str().unwrap_or_default().split(';').map(str::trim).filter(|part| !part.is_empty()).collect()
+    let text = details.as_str().unwrap_or_default();
+    let separator = if text.contains(';') { ';' } else { ',' };
+    text.split(separator).map(str::trim).filter(|part| !part.is_empty()).collect()
 }
 
 fn label(field: &Value) -> String {
@@ -261,6 +261,17 @@ mod tests {
         assert_eq!(form["fields"][3], json!({ "name": "gross", "type": "text", "title": "Gross" }));
         assert_eq!((&form["key"], &form["form"]), (&json!("gross"), &json!(["kind", "number", "lines", "gross"])));
         assert_eq!(form["target"], json!({ "after": "Asked", "within": "P90D" }));
+    }
+
+    #[test]
+    fn commas_separate_choices_unless_semicolons_do() {
+        for (typed, choices) in [("Office, Sales", ["Office", "Sales"]), ("Hot, dry; Cold", ["Hot, dry", "Cold"])] {
+            let form = saved(|form| {
+                form["fields"][0]["details"] = json!(typed);
+                assert_eq!(mistake(form), None);
+            });
+            assert_eq!(form["fields"][0]["choices"], json!(choices));
+        }
     }
 
     #[test]

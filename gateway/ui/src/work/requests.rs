@@ -17,6 +17,7 @@ use spalla_api::flows::GroupQuery;
 use spalla_api::flows::instance_start::{NewInstance, StartInstance};
 use spalla_api::flows::instances::{InstanceOperation, OperateInstance};
 use spalla_api::flows::requests::{ListRequestForms, ListRequests, RequestForm, RequestQuery, ShowMilestones};
+use spalla_api::registers::list::{ListRegisters, RegisterRow};
 use spalla_shared::field::{FieldError, Locale, parse_by_schema, without_formats};
 use spalla_shared::id::InstanceId;
 use spalla_shared::schema::{self, ViolationKind};
@@ -43,7 +44,14 @@ async fn list(client: Client, Query(ListQuery { after }): Query<ListQuery>) -> R
     let offers_all = ![Verb::View, Verb::Start].iter().all(|verb| permissions.contains(verb)) || permissions.contains(&Verb::Flows);
     let offered = all_forms(&client).await?.into_iter().filter(|form| offers_all || form.input.is_none() || has_fields(form));
     let offered: Vec<Value> = offered.map(|form| json!({ "has_fields": has_fields(&form), "form": form })).collect();
-    client.page("pages/requests.html", json!({ "requests": requests, "offered": offered })).await
+    let processes = processes(&client).await;
+    client.page("pages/requests.html", json!({ "requests": requests, "offered": offered, "processes": processes })).await
+}
+
+/// The registers with a flow to which the person can add an entry. A failure must not hide the rest of the page.
+pub async fn processes(client: &Client) -> Vec<RegisterRow> {
+    let registers = client.call_optional(ListRegisters {}).await.map(|page| page.data).unwrap_or_default();
+    registers.into_iter().filter(|register| register.flow.is_some() && !register.adds_at.is_empty()).collect()
 }
 
 /// The requests that have a form, for the inbox. A failure must not hide the work there.

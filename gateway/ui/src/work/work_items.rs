@@ -45,7 +45,8 @@ async fn list(client: Client, Query(query): Query<ListQuery>) -> Result<Response
     let query = WorkItemQuery { mine: !all, limit: Some(PAGE_LEN), after: query.after, ..WorkItemQuery::default() };
     let items = client.call(ListWorkItems { query }).await?;
     let offered = requests::with_form(&client).await;
-    client.page("pages/work.html", json!({ "items": items, "all": all, "offered": offered })).await
+    let processes = requests::processes(&client).await;
+    client.page("pages/work.html", json!({ "items": items, "all": all, "offered": offered, "processes": processes })).await
 }
 
 async fn show(client: Client, Path(id): Path<WorkItemId>) -> Result<Response, PageError> {

@@ -35,8 +35,8 @@ use spalla_shared::verb::Verb;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// A work item with its group and site.
-type Found = (GroupId, Option<SiteId>, WorkItem);
+/// A work item with its group and site, and who added its entry.
+type Found = (GroupId, Option<SiteId>, WorkItem, Option<Actor>);
 
 pub fn routes() -> Routes {
     Routes::default().serve(list).serve(show).serve(complete)
@@ -75,14 +75,14 @@ async fn list(app: App, principal: Principal, ListWorkItems { query }: ListWorkI
             }
             *totals.entry(state_of(item)).or_default() += 1;
             if is_claimed.is_none_or(|claimed| claimed == item.claimed_by.is_some()) {
-                items.push((position(item), (group.id().clone(), site, item.clone())));
+                items.push((position(item), (group.id().clone(), site, item.clone(), requester(&state, item))));
             }
         }
     }
     let total = items.len();
     let (items, next) = pagination::cut(items, query.after.as_deref(), pagination::limit(query.limit))?;
     let mesh = app.group.state().read();
-    let rows = items.into_iter().map(|(group, site, item)| row(&mesh, &group, site, item)).collect();
+    let rows = items.into_iter().map(|found| row_with_requester(&mesh, found)).collect();
     drop(mesh);
     let totals = totals.into_iter().map(|(state, count)| (state.to_owned(), count)).collect();
     Ok(Page { totals: Some(totals), without_sites, ..pagination::page(&app, rows, total, next) })
@@ -97,13 +97,14 @@ async fn show(app: App, principal: Principal, ShowWorkItem { id }: ShowWorkItem)
         if item.form.show.is_empty() && sight.is_asked(&state, &item, site.as_ref()) {
             item.form.show = entry_values(&state, &item);
         }
-        Some((group.id().clone(), site, item))
+        let requested_by = requester(&state, &item);
+        Some((group.id().clone(), site, item, requested_by))
     });
     if found.is_none() {
         require_known(&app, &id, |site| own_sites(&app, &principal).contains(Some(site))).await?;
     }
     let mesh = app.group.state().read();
-    let (group, site, item) = found.ok_or_else(|| {
+    let (group, site, item, requested_by) = found.ok_or_else(|| {
         ApiError::not_found("this was answered or withdrawn in the meantime; list open work items with `spalla work-item list`")
     })?;
     let instance = item.owner.instance().cloned();
@@ -111,7 +112,7 @@ async fn show(app: App, principal: Principal, ShowWorkItem { id }: ShowWorkItem)
     let change = mesh.change_of(&id).filter(|(_, change)| sight.sees_change(&mesh, change));
     let change = change.map(|(id, change)| pending_changes::row(&mesh, id, change));
     let may_answer = Some(sight.may_answer(&mesh, &item, site.as_ref()));
-    let data = row(&mesh, &group, site, item);
+    let data = row_with_requester(&mesh, (group, site, item, requested_by));
     drop(mesh);
     let visit = instance.and_then(|instance| visits::for_question(&app, &instance));
     Ok(WorkItemResponse { data, visit, watch_list, change, may_answer, freshness: app.group.state_freshness() })
@@ -139,6 +140,19 @@ fn position(item: &WorkItem) -> TimeKey {
 
 fn state_of(item: &WorkItem) -> &'static str {
     if item.claimed_by.is_some() { "claimed" } else { "open" }
+}
+
+/// Who added the entry that the item is about.
+fn requester(state: &State, item: &WorkItem) -> Option<Actor> {
+    let (entry, _) = state.entry_of_instance(item.owner.instance()?)?;
+    Some(state.instance(entry)?.started_by.clone())
+}
+
+/// For callers with a login. A link can reach somebody outside the company, and does not name the requester.
+fn row_with_requester(mesh: &State, (group, site, item, requester): Found) -> WorkItemRow {
+    let person = requester.filter(|actor| actor.as_str().starts_with("user:"));
+    let requested_by = person.and_then(|actor| crate::plain_text::name_of(mesh, actor.as_str()));
+    WorkItemRow { requested_by, ..row(mesh, &group, site, item) }
 }
 
 /// `mesh` has the names of people and roles.
@@ -178,6 +192,7 @@ pub(crate) fn row(mesh: &State, group: &GroupId, site: Option<SiteId>, item: Wor
         claimed_by: item.claimed_by.as_ref().map(ToString::to_string),
         created_at: item.created_at.into(),
         instance: item.owner.instance().cloned(),
+        requested_by: None,
         kind: kind.into(),
         title: item.title().to_string(),
         plain_title: crate::plain_text::with_names(mesh, item.title()),
