@@ -253,7 +253,7 @@ test("the control centre has the same bar and table", async () => {
   await centre.locator(".emergency-bar", { hasText: /Headquarters.*1 to find.*\+1 building/s }).waitFor({ timeout: 60_000 });
   await centre.reload();
   await shoot(centre, "centre");
-  assert.match(await centre.locator(".situation tbody tr").first().innerText(), /Headquarters[^]*2\/3\s+1\/11\s+1/);
+  assert.match(await centre.locator(".situation tbody tr").first().innerText(), /Headquarters[^]*2\/3\s+1\/11\s+9\s+1 to find/);
   assert.deepEqual([await countInSight(centre, ".situation"), await countInSight(centre, ".alarm:first-child > header")], [1, 1]);
   await centre.follow("Headquarters", centre.locator(".situation"));
   await centre.locator("#next-action", { hasText: "Find Ben Okafor" }).waitFor();

@@ -16,7 +16,7 @@ async fn checks(node: &Node, door: &str) -> Vec<String> {
 
 #[tokio::test]
 async fn commissioning_shows_the_cover_of_a_door_and_what_it_lacks() {
-    let mesh = start_mesh(&["uhppoted-door", "turnstile"]).await;
+    let mesh = start_mesh(&["uhppoted-door", "turnstile", "card-reader"]).await;
     let node = &mesh.nodes[0];
     let controller = |keys: &str| {
         let bridge = "{ kind: device, id: hq/controllers, profile: uhppoted-gateway }";
@@ -48,6 +48,15 @@ async fn commissioning_shows_the_cover_of_a_door_and_what_it_lacks() {
     })
     .await;
     assert!(printed.contains("warning lockdown    none: "), "{printed}");
+
+    let reader = declare_device(node, json!({ "id": "hq/yard-reader", "profile": "card-reader", "opens": "hq/yard" })).await;
+    let is_marked = async || node.api.get("/devices?ids=hq/yard&states=true").await.data()[0]["has_offline_reader"] == true;
+    assert!(is_marked().await);
+    let printed = String::from_utf8_lossy(&node.cli(&["device", "check", "hq/yard"]).stdout).into_owned();
+    assert!(printed.contains("warning reader      hq/yard-reader is not connected"), "{printed}");
+    let _reader = Device::connect(&reader, Version::V5).await;
+    until("the door has its reader", async || (!is_marked().await).then_some(())).await;
+    assert!(!checks(node, "hq/yard").await.iter().any(|check| check.starts_with("reader")));
 
     let refused = node.api.apply("{ kind: device, id: hq/reader, profile: card-reader, modes: { released: wiring } }").await;
     assert!(refused.status != 200 && refused.text.contains("`modes` is only for doors"), "{}", refused.text);

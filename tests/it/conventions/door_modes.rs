@@ -51,6 +51,10 @@ async fn a_shelly_and_a_turnstile_follow_a_lockdown_and_a_fire() {
     let shown = node.cli(&["door-mode", "show", "hq"]);
     assert!(!shown.status.success() && String::from_utf8_lossy(&shown.stdout).contains("2 of 3 doors confirmed"), "{shown:?}");
     assert_eq!(node.api.get("/whoami").await.data()["lockdowns"][0]["not_locked"], json!(["hq/yard"]));
+    let status = node.cli(&["status"]);
+    assert!(String::from_utf8_lossy(&status.stdout).contains("EMERGENCY: hq  lockdown since"), "{status:?}");
+    let kept_locked = node.cli_async(&["open", "hq/gate", "--reason", "A courier"]).await;
+    assert!(String::from_utf8_lossy(&kept_locked.stderr).contains("for example by a lockdown"), "{kept_locked:?}");
 
     let other = node.cli(&["door-mode", "end-lockdown", "hq", "--area", "lab", "--reason", "Over"]);
     assert!(!other.status.success() && String::from_utf8_lossy(&other.stderr).contains("has no lockdown of the area `lab`"), "{other:?}");

@@ -117,6 +117,8 @@ async fn a_webhook_accepts_the_secret_of_its_form(olga: &Browser) {
 }
 
 async fn the_first_scheduled_backup_is_made_at_once(olga: &Browser) {
+    let unsaved = olga.page("/settings/backups").await;
+    assert!(!between(&unsaved, r#"name="enabled""#, ">").contains("checked"), "{unsaved}");
     save(olga, "/settings/backups", &[("enabled", "yes"), ("at", "02:00"), ("keep", "2")]).await;
     let stored = until("the backup has ended", async || {
         let stored = olga.api.call(ListBackups {}).await.ok()?.data.pop()?.backups;

@@ -39,7 +39,7 @@ pub struct DeviceChecks {
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct DeviceCheck {
-    /// `connection`, `egress`, `contact` or `clock`; in `covers`, `opening`, `lockdown` or `fire`.
+    /// `connection`, `egress`, `contact` or `clock`; in `covers`, `reader`, `opening`, `lockdown` or `fire`.
     pub name: String,
     pub ok: bool,
     /// The device can be used, so `ok` is true, but `text` names something that the installer should settle.

@@ -84,4 +84,7 @@ pub struct DeviceRow {
     /// Number of open alarms of the device and of `contact`. Only with `states=true`, and at a gateway of its building.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub open_alarms: Option<usize>,
+    /// Of a door: a reader that opens it is not connected. Only with `states=true`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_offline_reader: bool,
 }

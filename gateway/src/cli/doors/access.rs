@@ -304,7 +304,7 @@ async fn passages(client: &Client, args: PassageArgs, json: bool) -> Result<()> 
         ("DOOR", |row| cell(&row.door.id)),
         ("PERSON", |row| cell(&row.person.as_ref().map(|person| &person.title))),
         ("BADGE", |row| cell(&row.number.as_ref().or(row.badge.as_ref()))),
-        ("RESULT", |row| [["refused", "admitted"], ["exit refused", "let out"]][usize::from(row.is_exit)][usize::from(row.granted)].into()),
+        ("RESULT", describe_result),
         ("BY", |row| {
             if row.by_controller {
                 "controller"
@@ -324,6 +324,15 @@ async fn passages(client: &Client, args: PassageArgs, json: bool) -> Result<()> 
         outln!("there are older ones; repeat with --after '{next}'");
     }
     Ok(())
+}
+
+fn describe_result(row: &PassageRow) -> String {
+    let decision = [["refused", "admitted"], ["exit refused", "let out"]][usize::from(row.is_exit)][usize::from(row.granted)];
+    match row.opening_problem.as_deref() {
+        None => decision.into(),
+        Some("refused" | "device-offline") => format!("{decision} but did not open"),
+        Some(_) => format!("{decision} but may not have opened"),
+    }
 }
 
 async fn preview(client: &Client, paths: &[PathBuf], delete: Option<String>, json: bool) -> Result<()> {
@@ -432,5 +441,27 @@ fn counted(names: impl Iterator<Item = String>, total: usize) -> String {
         0 => "-".into(),
         1..=SHOWN => shown,
         _ => format!("{shown} and {} more", total - SHOWN),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn an_admission_names_an_opening_that_has_failed_or_is_unconfirmed() {
+        for (problem, expected) in [
+            (None, "admitted"),
+            (Some("refused"), "admitted but did not open"),
+            (Some("device-offline"), "admitted but did not open"),
+            (Some("unknown-outcome"), "admitted but may not have opened"),
+        ] {
+            let row = json!({
+                "at": "2026-11-23T09:00:00Z", "granted": true, "is_exit": false, "by_controller": false, "opening_problem": problem,
+                "door": { "id": "hq/front", "title": "Front" }, "site": { "id": "hq", "title": "Headquarters" },
+            });
+            assert_eq!(describe_result(&serde_json::from_value(row).unwrap()), expected);
+        }
     }
 }

@@ -240,7 +240,7 @@ async fn start_for_site(
 /// Fails unless the door confirms the opening.
 async fn wait_for_opening(client: &Client, door: &str, started: InstanceStarted, json: bool) -> Result<ExitCode> {
     let Some(id) = started.instance else { bail!("the gateway has started nothing; check {door}") };
-    let hint = format!("see `spalla instance show {id}`");
+    let mut problem = Value::Null;
     for _ in 0..OPENING_READS_MAX {
         tokio::time::sleep(OPENING_READ_INTERVAL).await;
         // An instance that has just ended can be missing from the history for a moment.
@@ -254,10 +254,18 @@ async fn wait_for_opening(client: &Client, door: &str, started: InstanceStarted,
                 return Ok(ExitCode::SUCCESS);
             }
             "running" => {}
-            _ => break,
+            _ => {
+                problem = instance.problem.unwrap_or_default();
+                break;
+            }
         }
     }
-    bail!("{door} has NOT confirmed an opening; {hint}")
+    let reason = match problem["title"].as_str() {
+        Some("refused") => "it is being kept locked, for example by a lockdown, or its lock reported a fault",
+        Some("device-offline") => "it has no connection",
+        _ => "it may have opened",
+    };
+    bail!("{door} has NOT confirmed an opening; {reason}; see `spalla instance show {id}`")
 }
 
 async fn start(client: &Client, form: &str, site: &str, input: Value, json: bool) -> Result<InstanceStarted> {

@@ -85,18 +85,20 @@ async fn list(client: &Client, json: bool) -> Result<ExitCode> {
     } else if body.data.is_empty() {
         outln!("no emergency");
     } else {
-        body.data.iter().for_each(print_emergency);
+        for emergency in &body.data {
+            outln!("{}", describe(emergency));
+        }
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn print_emergency(emergency: &EmergencyRow) {
+pub fn describe(emergency: &EmergencyRow) -> String {
     let plan = emergency.plan.as_deref().unwrap_or(if emergency.is_fire { "fire release" } else { "lockdown" });
     let drill = if emergency.is_drill { " (drill)" } else { "" };
     let area = emergency.area.as_ref().map(|area| format!(" of area {}", cell(&area.id))).unwrap_or_default();
     let by = emergency.by.as_ref().map(|by| format!(", by {}", cell(by))).unwrap_or_default();
     let reason = emergency.reason.as_ref().map(|reason| format!(": {}", cell(reason))).unwrap_or_default();
-    outln!("{}  {plan}{drill}{area} since {}{by}{reason}", cell(&emergency.site), cell(&emergency.since));
+    format!("{}  {plan}{drill}{area} since {}{by}{reason}", cell(&emergency.site), cell(&emergency.since))
 }
 
 async fn list_plans(client: &Client, site: String, json: bool) -> Result<ExitCode> {

@@ -1,9 +1,11 @@
 //! `spalla status`.
 
 use crate::cli::client::Client;
+use crate::cli::doors::emergency;
 use crate::cli::error::CliError;
 use crate::cli::output::{self, cell, outln};
 use anyhow::Result;
+use spalla_api::access::emergencies::{EmergencyRow, ListEmergencies};
 use spalla_api::mesh::members::ShowMeshStatus;
 use spalla_api::mesh::problems::ListProblems;
 use spalla_api::mesh::status::{GatewayStatus, GroupSummary, ShowGatewayStatus};
@@ -16,14 +18,16 @@ struct StatusWithProblems<'a> {
     #[serde(flatten)]
     status: &'a Read<GatewayStatus>,
     problems: Option<&'a [Problem]>,
+    emergencies: Option<&'a [EmergencyRow]>,
 }
 
 pub async fn run(client: &Client, json: bool) -> Result<ExitCode> {
     let body = client.call(ShowGatewayStatus {}).await?;
     output::warn_if_stale(&body.freshness);
-    let problems = list_problems(client).await?;
+    let problems = if_supported(client.call(ListProblems {}).await)?;
+    let emergencies = if_supported(client.call(ListEmergencies {}).await)?;
     if json {
-        output::json(&StatusWithProblems { status: &body, problems: problems.as_deref() });
+        output::json(&StatusWithProblems { status: &body, problems: problems.as_deref(), emergencies: emergencies.as_deref() });
         return Ok(ExitCode::SUCCESS);
     }
     let data = &body.data;
@@ -65,12 +69,15 @@ pub async fn run(client: &Client, json: bool) -> Result<ExitCode> {
     print_groups(&data.groups);
     crate::cli::gateways::spares::print_survival(&client.call(ShowMeshStatus {}).await?.data.survival);
     print_problems(problems.as_deref());
+    for in_force in emergencies.iter().flatten() {
+        outln!("EMERGENCY: {}", emergency::describe(in_force));
+    }
     Ok(ExitCode::SUCCESS)
 }
 
 /// `None` for a gateway of an older release.
-async fn list_problems(client: &Client) -> Result<Option<Vec<Problem>>> {
-    match client.call(ListProblems {}).await {
+fn if_supported<T>(response: Result<Read<T>>) -> Result<Option<T>> {
+    match response {
         Ok(list) => Ok(Some(list.data)),
         Err(error) if error.downcast_ref::<CliError>().is_some_and(|error| error.code() == ErrorCode::NotFound) => Ok(None),
         Err(error) => Err(error),

@@ -134,6 +134,7 @@ struct Mark {
     id: DeviceId,
     title: String,
     state: DoorState,
+    has_offline_reader: bool,
     alarm: bool,
     x: f64,
     y: f64,
@@ -146,7 +147,8 @@ async fn marks(client: &Client, site: &str, floor: &FloorRow, alarms: &OpenAlarm
     for ids in ids.chunks(ROWS_PER_REQUEST) {
         for door in with_states(client, site, ids).await? {
             let Some(&[x, y]) = floor.places.get(&door.id) else { continue };
-            marks.push(Mark { state: DoorState::of(&door), alarm: alarms.is_at(&door), id: door.id, title: door.title, x, y });
+            let (state, alarm) = (DoorState::of(&door), alarms.is_at(&door));
+            marks.push(Mark { id: door.id, title: door.title, state, has_offline_reader: door.has_offline_reader, alarm, x, y });
         }
     }
     Ok(marks)

@@ -203,12 +203,14 @@ fn a_symptom_in_the_words_of_users_finds_its_troubleshooting_page_first() {
         ("forgot password", "login"),
         ("can't log in", "login"),
         ("reader offline", "device"),
+        ("door offline", "device"),
         ("flow hangs", "flow"),
         ("server down", "gateway"),
     ] {
         let first = search::find(symptom).first().map(|found| found.page.to_owned());
         assert_eq!(first, Some(format!("troubleshooting/{page}")), "{symptom}");
     }
+    assert_eq!(search::find("found lost card").first().map(|found| found.page), Some("badges"));
     assert!(!search::find("restore backup xyzzy").is_empty(), "most of the words are enough");
 }
 

@@ -116,7 +116,7 @@ pub fn defaults(subject: Subject, example: &str) -> Value {
         (Subject::EmergencyPlans, _) => emergency_plan::defaults(),
         (Subject::Webhooks, _) => json!({ "authentication": { "scheme": "bearer" } }),
         (Subject::SingleSignOn, _) => json!({ "enabled": true }),
-        (Subject::Backups, _) => json!({ "enabled": true, "at": "02:00", "keep": 7 }),
+        (Subject::Backups, _) => json!({ "enabled": false, "at": "02:00", "keep": 7 }),
         _ => json!({}),
     }
 }

@@ -1,6 +1,7 @@
 //! Commissioning of a device: what an installer checks before people use it, and the result of the test on site.
 
 use super::declared::{covers, find_device, parse_device_id, telemetry_of};
+use super::list::offline_readers;
 use crate::api::{App, Routes};
 use crate::auth::Principal;
 use crate::declare::deploy::update;
@@ -34,7 +35,7 @@ async fn check(app: App, CheckDevice { site, name }: CheckDevice) -> Result<Read
         text: result.unwrap_or_else(|text| text),
         cover: None,
     });
-    let covers = check_opening(&app, &device).into_iter().chain(check_covers(&app, &device)).collect();
+    let covers = check_readers(&app, &id).into_iter().chain(check_opening(&app, &device)).chain(check_covers(&app, &device)).collect();
     Ok(app.read(DeviceChecks { id, checks: required.chain(clock).collect(), covers }))
 }
 
@@ -96,6 +97,19 @@ fn check_egress(app: &App, device: &Device) -> Option<Finding> {
         None => Err(device.missing_egress(&profile)?),
     };
     Some(("egress", result))
+}
+
+/// A warning for each reader of the door that is not connected. An installer may check the lock before the reader is mounted.
+fn check_readers(app: &App, door: &DeviceId) -> Vec<DeviceCheck> {
+    let warn = |reader: &Device| DeviceCheck {
+        name: "reader".into(),
+        ok: true,
+        is_warning: true,
+        text: format!("{} is not connected, so nothing that is presented there opens the door", reader.id),
+        cover: None,
+    };
+    let state = app.group.state().read();
+    offline_readers(&state).filter(|reader| reader.opens.as_ref() == Some(door)).map(warn).collect()
 }
 
 /// A credential opens a door without arguments, so its declaration must contain all that the message needs. `None`: nothing is missing.

@@ -11,10 +11,12 @@ use spalla_api::flows::GroupQuery;
 use spalla_api::search_text::folded;
 use spalla_api::{ApiError, Page};
 use spalla_broker::clock::wall_now;
+use spalla_engine::State;
 use spalla_engine::doors::control::opening_command;
 use spalla_engine::state::DeviceState;
 use spalla_shared::device::Profile;
 use spalla_shared::id::{DeviceId, NodeId, SiteId};
+use spalla_shared::resource::Device;
 use spalla_shared::verb::Verb;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -72,7 +74,9 @@ pub async fn list(app: App, principal: Principal, ListDevices { query }: ListDev
         let (states, unreachable) = states(&app, gateways.into_iter().collect()).await;
         let local: BTreeSet<SiteId> = app.local_groups().iter().filter_map(|group| group.id().site()).collect();
         let alarms = alarms::counts(&app, &Sight::of(&app, &principal));
+        let unread: BTreeSet<DeviceId> = offline_readers(&group.state().read()).filter_map(|reader| reader.opens.clone()).collect();
         for row in &mut rows {
+            row.has_offline_reader = unread.contains(&row.id);
             let count = row.contact.iter().chain([&row.id]).filter_map(|id| alarms.get(id)).sum::<usize>();
             row.open_alarms = local.contains(&row.site).then_some(count);
             row.states = Some(states.get(&row.id).cloned());
@@ -82,6 +86,11 @@ pub async fn list(app: App, principal: Principal, ListDevices { query }: ListDev
     }
     page.data = rows;
     Ok(page)
+}
+
+/// The devices that open a door and are connected to no gateway.
+pub(super) fn offline_readers(state: &State) -> impl Iterator<Item = &Device> {
+    state.device_states().filter(|known| known.attached.is_none() && known.device.opens.is_some()).map(|known| &known.device)
 }
 
 /// The states of devices by id, and the gateways that did not answer.
@@ -130,5 +139,6 @@ fn row(entry: &DeviceState, profile: Option<&Arc<Profile>>, reachability: &Reach
         states: None,
         contact_states: None,
         open_alarms: None,
+        has_offline_reader: false,
     }
 }

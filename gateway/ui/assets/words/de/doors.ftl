@@ -10,6 +10,7 @@ door-unlocked = Entriegelt
 door-moving = Nicht richtig zu
 door-jammed = Blockiert
 door-offline = Keine Verbindung
+door-reader-offline = Leser offline
 door-unknown = Unbekannt
 door-connected = Verbunden, Zustand nicht gemeldet
 door-open-once = Einmal öffnen

@@ -11,7 +11,6 @@ bar-needing-help = { $count ->
     [one] 1 braucht Hilfe
    *[other] { $count } brauchen Hilfe
 }
-situation-sought = Gesucht
 bar-others = +{ $count } Gebäude
 bar-unconfirmed = { $count ->
     [one] 1 Tür unbestätigt

@@ -56,7 +56,7 @@ problem-doors-not-back-step = Eine solche Tür ist vielleicht noch entriegelt od
 problem-no-gateway = { $place } hat noch kein Gateway
 problem-no-gateway-step = Starten Sie dort eines. Bis dahin kann es keine Besucher empfangen, und seine Türen erhalten keine Befehle.
 problem-devices-offline = { $count ->
-    [one] Ein Gerät in { $place } ist offline
+    [one] „{ $device }“ in { $place } ist offline
    *[other] { $count } Geräte in { $place } sind offline
 }
 problem-devices-offline-step = Prüfen Sie Strom und Netzwerk, zuerst bei den Türen.

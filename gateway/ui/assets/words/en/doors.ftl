@@ -10,6 +10,7 @@ door-unlocked = Unlocked
 door-moving = Not closed properly
 door-jammed = Jammed
 door-offline = No connection
+door-reader-offline = Reader offline
 door-unknown = Unknown
 door-connected = Connected, state not reported
 door-open-once = Open once

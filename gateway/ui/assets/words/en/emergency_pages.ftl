@@ -11,7 +11,6 @@ bar-needing-help = { $count ->
     [one] 1 needs help
    *[other] { $count } need help
 }
-situation-sought = To find
 bar-others = { $count ->
     [one] +1 building
    *[other] +{ $count } buildings

@@ -56,7 +56,7 @@ problem-doors-not-back-step = Such a door may still be unlocked, or let nobody i
 problem-no-gateway = { $place } has no gateway yet
 problem-no-gateway-step = Start one there. Until then, it cannot receive visitors, and its doors get no commands.
 problem-devices-offline = { $count ->
-    [one] A device at { $place } is offline
+    [one] “{ $device }” at { $place } is offline
    *[other] { $count } devices at { $place } are offline
 }
 problem-devices-offline-step = Check power and network, doors first.

@@ -33,9 +33,10 @@ fn find_at(mesh: &State, site: &SiteId, silent: &BTreeSet<NodeId>, now: Timestam
     // No one here knows the devices of a building that does not answer.
     if mesh.started_gateways_at(site).any(|(node, _)| !silent.contains(node)) {
         let is_offline = |device: &&DeviceState| device.attached.as_ref().is_none_or(|attached| silent.contains(&attached.node));
-        let offline = mesh.devices_at(site).filter(is_offline).count();
-        if offline > 0 {
-            problems.push(OFFLINE.at(site).with("count", offline));
+        let offline: Vec<&DeviceState> = mesh.devices_at(site).filter(is_offline).collect();
+        if let Some(first) = offline.first() {
+            let name = mesh.device_title(&first.device.id).unwrap_or(first.device.id.as_str());
+            problems.push(OFFLINE.at(site).with("count", offline.len()).with("device", name));
         }
     }
     if mesh.holidays_at(site).is_some_and(|calendar| calendar.has_run_out(&now.plus(HOLIDAY_NOTICE_MS).to_rfc3339())) {
