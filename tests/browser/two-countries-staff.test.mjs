@@ -96,7 +96,7 @@ test("a lost card and the card of a leaver open nothing in either building, and 
   await page.open("/people/ivy@wharfe.example");
   await page.save("person");
   await page.press("Stop access…");
-  await page.press(/^Report card .* lost$/);
+  await page.getByRole("button", { name: /^Report card .* lost/ }).first().click({ delay: 1_300 });
   await page.waitForURL(/done=badge-lost/);
   await page.locator("details", { has: page.locator("#number") }).locator("summary").click();
   await page.fill("#number", "7101");
