@@ -81,6 +81,10 @@ async fn an_owner_repairs_an_entry_and_the_manager_reads_board_and_figures() {
         between(&refused, "id=\"field-weight-hint\">", "<").contains("not a number") && refused.contains("value=\"&lt;b&gt;S-1\""),
         "{refused}"
     );
+    for inbox in ["/requests", "/my-work"] {
+        assert!(unescape(&sven.page(inbox).await).contains(NEW), "{inbox} offers what he may start");
+        assert!(!unescape(&mia.page(inbox).await).contains(NEW), "{inbox} offers a viewer nothing");
+    }
     let typed = [("key", "once"), ("field.serial", "<b>S-1"), ("field.customer", "Carl Kunde"), ("field.note", "Rattles")];
     let entry = add(&sven, &typed).await;
     assert_eq!(add(&sven, &typed).await, entry, "a form that is sent twice adds one entry");
@@ -107,6 +111,9 @@ async fn an_owner_repairs_an_entry_and_the_manager_reads_board_and_figures() {
 
     let figures = shows(&mia, "/registers/repair/figures?by=note", "0 open, 1 refused or broken off").await;
     assert!(between(&figures, "id=\"groups\"", "</section>").contains("Rattles"), "{figures}");
+    assert!(figures.contains("1 completed") && !figures.contains("1 completed, 9 of 10"), "{figures}");
+    assert!(figures.contains("export?format=csv") && !between(&figures, "id=\"stages\"", "</section>").contains("export?"), "{figures}");
+    the_search_finds_a_process_and_its_closed_entries(&mia, &anna, &entry).await;
     let late = unescape(between(&figures, "class=\"tile warn\" href=\"", "\""));
     assert!(mia.page(&late).await.contains("S-1"), "{late}");
     assert!(mia.page("/registers/repair/figures?from=2020-01-01").await.contains("Choose 1 to 366 days"));
@@ -115,6 +122,21 @@ async fn an_owner_repairs_an_entry_and_the_manager_reads_board_and_figures() {
     let export =
         mia.page(&format!("/api/v1/registers/repair/export?format=csv{}", unescape(between(&found, "export?format=csv", "\"")))).await;
     assert!(export.contains("S-1") && !export.contains("S-2"), "{export}");
+}
+
+async fn the_search_finds_a_process_and_its_closed_entries(viewer: &Browser, stranger: &Browser, closed: &str) {
+    for (search, address) in [
+        ("/find?text=repai&brief=true", "/registers/repair"),
+        ("/find?text=rattle&brief=true", "/find?text=rattle"),
+        ("/find?text=rattle", closed),
+    ] {
+        let link = format!("href=\"{address}\"");
+        assert!(unescape(&viewer.page(search).await).contains(&link), "{search} leads to {address}");
+        assert!(!unescape(&stranger.page(search).await).contains(&link), "{search} hides {address}");
+    }
+    for search in ["/find?text=xyzzy", "/find?text=-"] {
+        assert!(!unescape(&viewer.page(search).await).contains(closed), "{search}");
+    }
 }
 
 async fn a_stopped_entry_is_corrected_and_tried_again(sven: &Browser, mia: &Browser, entry: &str) {
@@ -166,6 +188,9 @@ do:
 
     let approval = open_work().await;
     assert!(anna.page(&approval).await.contains("900 kg"), "she is no viewer of the register");
+    for address in ["/my-work", approval.as_str()] {
+        assert!(anna.page(address).await.contains("From Sven Stores"), "{address} says who has asked");
+    }
     anna.submit(&approval, &approval, &[("choice", "approve")]).await;
     shows(&sven, "/my-work", "Check it").await;
     let task = open_work().await;
@@ -189,7 +214,7 @@ async fn a_list_is_set_up_with_a_form_and_filled_from_a_file() {
     let typed = [&[("title", "Contractors"), ("owner", "stores"), ("unit", "minutes"), ("type.2", "choice")][..], &rows[..]].concat();
     let refused = olga.submit(form, form, &typed).await.text;
     assert!(refused.contains("need details") && refused.contains("value=\"Valid until\""), "{refused}");
-    let saved = olga.submit(form, form, &[&typed[..], &[("details.2", "Roofs; Pipes")]].concat()).await;
+    let saved = olga.submit(form, form, &[&typed[..], &[("details.2", "Roofs, Pipes")]].concat()).await;
     assert_eq!(saved.location, "/settings/registers?done=settings-applied", "{}", saved.text);
     let declared = api.get("/resources/register/contractors").await.data().clone();
     assert_eq!((&declared["key"], &declared["fields"][0]["name"]), (&json!("company"), &json!("valid_until")), "{declared}");

@@ -56,6 +56,7 @@ async fn an_author_changes_a_flow_and_an_engineer_tests_a_device() {
     api.declare(USED_BY_A_DRAFT).await;
     a_draft_is_tried_with_the_connections_registers_and_flows_of_the_mesh(&ada).await;
     a_copy_takes_the_register_and_the_settings_of_a_ready_flow(&ada, api).await;
+    a_renamed_copy_names_the_register_that_it_brings(&ada, api).await;
     a_device_is_renamed_and_keeps_its_login(&emil).await;
     a_test_opens_nothing_without_the_permission_or_in_a_lockdown(&emil, &olga, &mut lock).await;
     let sensor = Device::connect(&mesh.add_device(0, "air", "temperature-sensor").await, Version::V5).await;
@@ -142,6 +143,15 @@ async fn a_copy_takes_the_register_and_the_settings_of_a_ready_flow(ada: &Browse
     }
     let version = api.get("/flows?flow=it/key-loan").await.data()[0]["version"].as_str().expect("a version").to_owned();
     assert_eq!(api.get(&format!("/flows/it/key-loan/{version}/source")).await.data()["text"], copy, "its comments are kept");
+}
+
+async fn a_renamed_copy_names_the_register_that_it_brings(ada: &Browser, api: &Api) {
+    let form = "/flows/edit?from=spalla%2Fmaterial-pass";
+    let ready = api.get("/library/spalla%2Fmaterial-pass").await.data()["text"].as_str().expect("YAML").to_owned();
+    let copy = ready.replace("namespace: spalla", "namespace: it").replace("Material leaves the building", "Tools taken home");
+    let deployed = ada.submit(form, "/flows/edit", &[("text", copy.as_str()), ("deploy", "yes")]).await;
+    assert_eq!(deployed.location, "/flows?done=flow-deployed", "{}", deployed.text);
+    assert_eq!(api.get("/registers/material-pass").await.data()["title"], "Tools taken home");
 }
 
 async fn a_device_is_renamed_and_keeps_its_login(emil: &Browser) {

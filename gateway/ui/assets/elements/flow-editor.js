@@ -142,7 +142,10 @@ export class FlowEditor extends HTMLElement {
   showRunningEntries(entries) {
     const notice = this.querySelector("[data-running-entries]");
     notice?.toggleAttribute("hidden", !entries);
-    if (entries) notice?.querySelector("span")?.replaceChildren(word("running-entries", { count: entries.count, reached: entries.before_new_step }));
+    if (!entries) return;
+    const sentences = [word("running-entries", { count: entries.count })];
+    if (entries.before_new_step > 0) sentences.push(word("new-step-ahead", { count: entries.before_new_step }));
+    notice?.querySelector("span")?.replaceChildren(sentences.join(" "));
   }
 
   /** @param {Finding} finding */

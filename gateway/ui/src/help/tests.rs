@@ -214,6 +214,13 @@ fn a_symptom_in_the_words_of_users_finds_its_troubleshooting_page_first() {
     assert!(!search::find("restore backup xyzzy").is_empty(), "most of the words are enough");
 }
 
+#[test]
+fn the_words_of_reception_find_their_guide_first() {
+    for (words, guide) in [("forgot card", "spare-cards"), ("resend pass", "pass"), ("checked out by mistake", "check-out")] {
+        assert_eq!(search::find(words).first().map(|found| found.page), Some(guide), "{words}");
+    }
+}
+
 /// The codes of the API that pages show.
 #[test]
 fn every_error_has_an_explanation() {

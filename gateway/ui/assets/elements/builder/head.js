@@ -32,7 +32,8 @@ export function drawHead(scope, isNew, change) {
       return scoped.set(["document", "metadata", "spalla/register"], name);
     }),
   };
-  const link = make("a", { class: "small field-opener", href: "/settings/registers", target: "_blank" }, word("edit-registers"));
+  const [href, label] = scope.register ? ["/settings/registers", "edit-registers"] : ["/settings/registers/new", "new-register"];
+  const link = make("a", { class: "small field-opener", href, target: "_blank" }, word(label));
   const choice = select(register, scope.things("register"), { empty: word("no-register"), current: scope.describe(scope.register, "choice") });
   return [labelled(title, line(title)), labelled(register, choice, link)];
 }
