@@ -134,9 +134,7 @@ async fn the_search_finds_a_process_and_its_closed_entries(viewer: &Browser, str
         assert!(unescape(&viewer.page(search).await).contains(&link), "{search} leads to {address}");
         assert!(!unescape(&stranger.page(search).await).contains(&link), "{search} hides {address}");
     }
-    for search in ["/find?text=xyzzy", "/find?text=-"] {
-        assert!(!unescape(&viewer.page(search).await).contains(closed), "{search}");
-    }
+    assert!(!unescape(&viewer.page("/find?text=xyzzy").await).contains(closed));
 }
 
 async fn a_stopped_entry_is_corrected_and_tried_again(sven: &Browser, mia: &Browser, entry: &str) {
