@@ -53,8 +53,7 @@ test("a lockdown refuses a valid pass, opens one door for responders, and is ext
   assert.match(await office.operator.innerText("#covers"), /Lockdown\s+by the gateway[^]*Fire\s+by the device/);
   await office.operator.save("commissioning");
   await gwen.open("/doors/lockdown?site=soho");
-  await gwen.locator("#lockdown").getByRole("button", { name: "Lock down" }).click();
-  assert.equal(await gwen.evaluate("document.activeElement.id"), "lockdown-reason", "without a reason, the browser's hint stays at its field");
+  assert.ok(await gwen.locator("#lockdown").evaluate((form) => form.checkValidity()), "a lockdown needs no typing");
   await nina.open("/my-work");
   await decide(gwen, "soho", "Lock down", "A stranger in the stairwell", "1");
   await nina.getByText("Lockdown · SoHo studio").waitFor();

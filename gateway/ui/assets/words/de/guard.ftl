@@ -58,6 +58,7 @@ reason-event = Veranstaltung
 reason-police = Polizei
 reason-fire-brigade = Feuerwehr
 reason-ambulance = Rettungsdienst
+reason-emergency = Notfall
 reason-intruder = Eindringling
 reason-threat = Drohung
 reason-danger-outside = Gefahr von außen

@@ -58,6 +58,7 @@ reason-event = Event
 reason-police = Police
 reason-fire-brigade = Fire brigade
 reason-ambulance = Ambulance
+reason-emergency = Emergency
 reason-intruder = Intruder
 reason-threat = Threat
 reason-danger-outside = Danger outside
