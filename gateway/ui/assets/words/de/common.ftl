@@ -79,7 +79,7 @@ help-other-sections = { $count ->
     [one] Ein weiterer Abschnitt
    *[other] { $count } weitere Abschnitte
 }
-help-none = Das Handbuch sagt nichts über „{ $search }“. Versuchen Sie ein anderes Wort.
+help-none = Das Handbuch sagt nichts über „{ $search }“. Es ist auf Englisch geschrieben; versuchen Sie ein englisches Wort.
 
 # Die Seite der Gestaltung
 style-title = Gestaltung
