@@ -8,7 +8,7 @@ find-count = { $count ->
     [one] 1 result
    *[other] { $count } results
 }
-find-nothing = Nothing found.
+find-nothing = Nothing current found.
 find-failed = The search has failed. Press Enter to try again, or reload the page.
 find-old-gateway = This gateway is too old for the search, so only pages are found. Search in the lists.
 find-actions = Actions
