@@ -42,7 +42,8 @@ async fn show(client: Client, Query(typed): Query<Typed>) -> Result<Response, Pa
         }
     }
     // They are read from the history, which grows with the years. The dialog asks after each letter, so it only leads here.
-    let closed = if typed.brief { Vec::new() } else { closed_entries(&client, &registers, text).await? };
+    let has_word = text.chars().any(char::is_alphanumeric);
+    let closed = if typed.brief || !has_word { Vec::new() } else { closed_entries(&client, &registers, text).await? };
     let values = json!({ "text": text, "found": found, "registers": registers, "closed": closed, "is_brief": typed.brief });
     client.page("pages/find.html", values).await
 }

@@ -283,10 +283,11 @@ impl Building {
             let desk = self.rita.submit("/visits", &format!("{mario}/check-in"), &[("list", "yes")]).await.text;
             let result = between(&desk, "id=\"desk-result\"", "</div>");
             assert!(result.contains("Mario Mistake is checked in.") && result.contains("/undo-check-in\""), "{result}");
-            wait_for(&self.rita, &mario, "Admit Mario Mistake?").await;
+            until("he has a pass", async || self.visit(&mario).await["data"]["credential"].is_string().then_some(())).await;
             self.rita.submit(&mario, &format!("{mario}/undo-check-in"), &[]).await;
-            let page = wait_for(&self.rita, &mario, "Check-in undone").await;
-            assert!(!page.contains("Admit Mario Mistake?") && self.visit(&mario).await["data"]["state"] == "expected", "{page}");
+            wait_for(&self.rita, &mario, "Check-in undone").await;
+            let visit = self.visit(&mario).await;
+            assert!(visit["data"]["state"] == "expected" && visit["data"]["credential"].is_null(), "{visit}");
         }
         assert_eq!(self.rita.api.post(&format!("{mario}/cancel"), &json!({})).await.status, 200);
     }
