@@ -47,10 +47,11 @@ async function as(person) {
   return page;
 }
 
-test("a person logs in a machine without a browser", async () => {
+test("a person logs in a machine without a browser", async (t) => {
   const page = await as("gus");
   const options = { env: { ...process.env, HOME: demo.folder, XDG_CONFIG_HOME: join(demo.folder, "cli"), USER: "gus" }, cwd: demo.folder };
   const login = spawn(PROGRAM, ["login", "--api", page.interface], { ...options, stdio: ["ignore", "pipe", "pipe"] });
+  t.after(() => login.kill());
   const ended = new Promise((resolve) => login.on("exit", resolve));
   const code = await new Promise((resolve, reject) => {
     let text = "";
@@ -69,6 +70,7 @@ test("a person logs in a machine without a browser", async () => {
   assert.match(await page.textContent(".banner.bad"), /not valid/);
   await page.fill("#code", code.toLowerCase());
   await page.click("form.card button.primary");
+  await page.locator("button[name=allow][value=true]").waitFor();
   assert.match(await page.textContent("main"), /gus@/);
   assert.match(await page.textContent(".banner.warn"), /refuse/);
   await page.click("button[name=allow][value=true]");
