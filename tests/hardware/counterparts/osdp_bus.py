@@ -110,6 +110,11 @@ def distribute(descriptor):
     wire = descriptor
     with open(descriptor, "rb") as stream:
         while len(head := stream.read(5)) == 5:
+            # After a broken frame, a real reader looks for the start of the next one.
+            while not (head.startswith(b"\xff\x53") and 7 <= int.from_bytes(head[3:], "little") <= 1440):
+                if not (byte := stream.read(1)):
+                    return
+                head = head[1:] + byte
             frame = head + stream.read(int.from_bytes(head[3:], "little") - 4)
             if frame[2] < len(readers) and readers[frame[2]].cable != "cut":
                 readers[frame[2]].frames.put(frame)
