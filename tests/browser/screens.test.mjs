@@ -103,7 +103,7 @@ async function shows(tablet, selector) {
 function loadedBytes() {
   const [navigation] = performance.getEntriesByType("navigation");
   const files = performance.getEntriesByType("resource").filter((file) => file.initiatorType !== "fetch" && file.startTime <= navigation.loadEventStart);
-  const laterRows = [...document.querySelectorAll("main :is(tbody, [data-rows]) > :nth-child(n + 21)")].map((row) => row.outerHTML);
+  const laterRows = [...document.querySelectorAll("main :is(tbody, .timeline, [data-rows]) > :nth-child(n + 21)")].map((row) => row.outerHTML);
   const isCompressed = navigation.encodedBodySize < navigation.decodedBodySize;
   return [navigation, ...files].reduce((sum, entry) => sum + entry.transferSize, 0) - (isCompressed ? 0 : new Blob(laterRows).size);
 }
