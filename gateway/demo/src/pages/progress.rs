@@ -3,8 +3,7 @@
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use spalla_broker::clock;
-
-const DAY_S: u64 = 24 * 60 * 60;
+use spalla_shared::time::DAY_MS;
 
 pub struct Progress {
     history_days: u32,
@@ -22,7 +21,7 @@ impl Progress {
 
     /// What `waiting.html` shows.
     pub fn view(&self, is_ready: bool) -> Value {
-        let days_left = clock::behind().as_secs().div_ceil(DAY_S);
+        let days_left = clock::behind().as_secs().div_ceil(DAY_MS / 1_000);
         json!({ "is_ready": is_ready, "step": self.step.lock().clone(), "days": self.history_days, "days_left": days_left })
     }
 }

@@ -232,7 +232,7 @@ impl Session {
     /// Saves a log entry for each repetition. `apply` would recognise it too.
     fn is_recorded(&self, device: &DeviceId, id: &str) -> bool {
         let key = dedupe::event_key_of(&format!("/sites/{}/devices/{}", device.site(), device.name()), id);
-        self.ingress.groups().any(|group| group.state().read().duplicate_ignored_until(&key).is_some())
+        self.ingress.groups().any(|group| group.state().read().event_taken_at(&key).is_some())
     }
 
     /// What enters the log. The gateway finds the holders of Spalla's own records; other people are known by their card, or by their name there.

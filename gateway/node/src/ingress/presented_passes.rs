@@ -63,6 +63,6 @@ impl Presentation {
         let (Owner::Door { device }, Request::DeviceCommand { args, .. }) = (&opening.owner, &opening.request) else { return false };
         args.get("credentialId") == Some(&self.credential)
             && state.door_opened_by(&self.reader) == Some(device)
-            && state.duplicate_ignored_until(&self.event_key) == Some(opening.issued_at.plus(dedupe::KEY_TTL_MS))
+            && state.event_taken_at(&self.event_key) == Some(opening.issued_at)
     }
 }

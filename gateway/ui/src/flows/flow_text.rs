@@ -1,4 +1,4 @@
-//! Changes the name or the version in the YAML of a flow, and leaves everything else as its author wrote it.
+//! Reads the head of a flow from its YAML, and changes the name or the version. Everything else stays as its author wrote it.
 
 use spalla_shared::flow::document;
 
@@ -10,6 +10,11 @@ pub fn head(text: &str, key: &str) -> Option<String> {
 /// `namespace/name`.
 pub fn name(text: &str) -> Option<String> {
     Some(format!("{}/{}", head(text, "namespace")?, head(text, "name")?))
+}
+
+/// The name of the register whose entries the flow runs.
+pub fn register(text: &str) -> Option<String> {
+    Some(document::read(text).ok()?.value.get("document")?.get("metadata")?.get("spalla/register")?.as_str()?.to_owned())
 }
 
 /// `None` if the key is missing, or its value is not written out, as with an alias.

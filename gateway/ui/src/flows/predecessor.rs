@@ -25,9 +25,8 @@ pub struct Predecessor {
 impl Predecessor {
     /// The other flow that has the register of the draft `text`.
     pub async fn find(client: &Client, text: &str) -> Result<Option<Self>, ApiRefusal> {
-        let metadata = metadata(text);
-        let Some(register) = metadata["spalla/register"].as_str() else { return Ok(None) };
-        let register = client.call_optional(ShowRegister { name: register.into() }).await.ok();
+        let Some(register) = flow_text::register(text) else { return Ok(None) };
+        let register = client.call_optional(ShowRegister { name: register }).await.ok();
         let name = register.and_then(|register| register.data.flow);
         let Some(name) = name.filter(|name| flow_text::name(text).as_ref() != Some(name)) else { return Ok(None) };
         let mut versions = versions(client, &name).await?;
@@ -39,8 +38,8 @@ impl Predecessor {
     /// The draft, followed by these settings under its name. In one deploy, the draft never starts where the predecessor was off, or for
     /// somebody who could not start that.
     pub async fn add_settings(&self, client: &Client, text: &str) -> Result<String, ApiRefusal> {
-        let metadata = metadata(text);
-        let declared = &metadata["spalla/settings"]["properties"];
+        let draft = document::read(text).map(|source| Value::from(&source.value)).unwrap_or_default();
+        let declared = &draft["document"]["metadata"]["spalla/settings"]["properties"];
         let sites: Vec<SiteId> = client.me().await?.sites.iter().map(|site| SiteId::new(&site.name)).collect();
         let mut names = vec![FlowSettings::name_of(&self.name, None)];
         names.extend(sites.iter().map(|site| FlowSettings::name_of(&self.name, Some(site))));
@@ -75,8 +74,4 @@ impl Predecessor {
         }
         Ok(is_done)
     }
-}
-
-fn metadata(text: &str) -> Value {
-    document::read(text).map(|source| Value::from(&source.value)["document"]["metadata"].clone()).unwrap_or_default()
 }

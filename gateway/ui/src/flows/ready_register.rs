@@ -9,13 +9,11 @@ use serde_json::json;
 use spalla_api::content::Yaml;
 use spalla_api::resources::apply::{ApplyQuery, ApplyResources};
 use spalla_api::resources::library::{LibraryQuery, ListLibrary};
-use spalla_shared::flow::document;
 use spalla_shared::yaml;
 
 /// The name of the register of the draft `text`, if the mesh does not have it yet.
 pub async fn find_missing(client: &Client, text: &str) -> Option<String> {
-    let source = document::read(text).ok()?;
-    let name = source.value.get("document")?.get("metadata")?.get("spalla/register")?.as_str()?.to_owned();
+    let name = flow_text::register(text)?;
     let declared = settings::document(client, "register", &name).await;
     declared.is_err_and(|refusal| refusal.status == 404).then_some(name)
 }

@@ -48,11 +48,6 @@ pub fn find<'a>(context: &'a ApplyContext, key: &str) -> Option<&'a DedupeEntry>
     context.state.dedupe_entries.get(key).filter(|seen| context.now < seen.expires_at)
 }
 
-/// When `key` was stored, if the group still has it.
-pub fn stored_at(state: &State, key: &str) -> Option<Timestamp> {
-    state.dedupe_entries.get(key).map(|seen| Timestamp(seen.expires_at.millis() - KEY_TTL_MS.cast_signed()))
-}
-
 /// Stores `key` from now on, with the instance that it started.
 pub fn insert(context: &mut ApplyContext, key: Arc<str>, instance: Option<InstanceId>) {
     let now = context.now;

@@ -1,5 +1,6 @@
 //! What gateways ask about a group and its log, about the gateways of the mesh, and about what waits to be sent.
 
+use crate::core::dedupe;
 use crate::state::audit::AuditChain;
 use crate::state::changes::Changes;
 use crate::state::incarnation::SwitchPoint;
@@ -82,9 +83,9 @@ impl State {
         self.calls.seed.is_some()
     }
 
-    /// When the event with this deduplication key may be taken in again.
-    pub fn duplicate_ignored_until(&self, key: &str) -> Option<Timestamp> {
-        self.dedupe_entries.get(key).map(|entry| entry.expires_at)
+    /// When the event with this deduplication key was taken in, if the group still has the key.
+    pub fn event_taken_at(&self, key: &str) -> Option<Timestamp> {
+        self.dedupe_entries.get(key).map(|entry| Timestamp(entry.expires_at.millis() - dedupe::KEY_TTL_MS.cast_signed()))
     }
 }
 

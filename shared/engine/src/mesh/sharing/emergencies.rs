@@ -4,7 +4,6 @@
 use super::plan::{Groups, Plan, Proposal, Replica};
 use super::table::Side;
 use crate::command::EmergencyCommand;
-use crate::core::dedupe;
 use crate::state::emergency::{Emergency, Purpose, RunningPlan};
 use crate::{Command, State};
 use spalla_shared::id::{Actor, SiteId};
@@ -30,7 +29,7 @@ pub(super) fn plan(groups: &Groups<impl Replica>) -> Plan {
         }
         for running in &waiting {
             // The mesh group can get an alarm seconds after the building, which may have given the all-clear meanwhile.
-            let received_at = running.stand_in.as_ref().and_then(|stand_in| dedupe::stored_at(site, &stand_in.alarm_key));
+            let received_at = running.stand_in.as_ref().and_then(|stand_in| site.event_taken_at(&stand_in.alarm_key));
             let alarm_at = received_at.unwrap_or(Timestamp(running.alarm_at.millis() + lead_ms));
             proposals.extend(take_over(site, site_id, running, alarm_at));
         }
