@@ -10,7 +10,7 @@ import { after, afterEach, before, test } from "node:test";
 import { Builder } from "./company/builder.mjs";
 import { Company, PHONE } from "./company/company.mjs";
 import { addConnection, zammad } from "./company/erp.mjs";
-import { addEntry, check, enter, openSetting, openWork, send } from "./company/processes.mjs";
+import { addEntry, check, enter, openSetting, openWork, reaches, send } from "./company/processes.mjs";
 import { until } from "./demo.mjs";
 import { screenshot } from "./screenshot.mjs";
 
@@ -349,6 +349,31 @@ test("an entry says whom it waits for, its checklist shows its values, and its r
   assert.equal(new URL(link).pathname, entry.replace("entries", "requests"));
   await ada.open(new URL(link).pathname);
   await ada.shows("Refused");
+});
+
+test("a number that is left empty leaves no decision out, whichever limit it has", async () => {
+  const fields = "[ { name: part }, { name: price, type: number } ]";
+  writeFileSync(`${company.folder}/orders.yaml`, `{ kind: register, name: orders, title: Orders, key: part, fields: ${fields} }`);
+  await company.command("apply", "-f", "orders.yaml");
+  await builder.open();
+  await ada.getByLabel("Title").fill("Order");
+  await ada.getByLabel("Register").selectOption({ label: "Orders" });
+  const limits = [["Dear?", "more than", "500"], ["Cheap?", "less than", "5"], ["Odd?", "beyond plus or minus", "900"]];
+  for (const [Question, comparison, limit] of limits) {
+    const onlyIf = { "Only if": "Price", Comparison: `is empty or ${comparison}`, "Compared with": limit };
+    await builder.add("Ask somebody", { Action: "Ask for a decision", Question, Who: "Guard", ...onlyIf });
+  }
+  await builder.deploy();
+
+  const asked = [["", ["Dear?", "Cheap?", "Odd?"]], ["100", []], ["600", ["Dear?"]], ["-950", ["Cheap?", "Odd?"]]];
+  for (const [price, questions] of asked) {
+    const entry = await addEntry(ada, "orders", { "field.part": `Valve ${price}`, "field.price": price });
+    for (const question of questions) {
+      await openWork(gus, question);
+      await send(gus, "Approve");
+    }
+    await reaches(ada, entry, "Completed");
+  }
 });
 
 test("the findings at cards are in the language of the page", async () => {

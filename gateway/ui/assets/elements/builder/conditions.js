@@ -19,6 +19,11 @@ const OPERATORS = {
   text: ["filled", "empty", "is", "is-not"],
   other: ["filled", "empty"],
 };
+/** @type {Record<string, string[]>} A number that is missing must not leave a decision out. */
+export const OPERATORS_OF_DECISION = {
+  ...OPERATORS,
+  number: ["above-or-empty", "below-or-empty", "beyond-or-empty", "is", "is-not", "filled", "empty"],
+};
 const COMPARABLE_AS_TEXT = ["text", "string", "plate", "phone", "email", "person", "device", "day"];
 
 /**
@@ -26,8 +31,9 @@ const COMPARABLE_AS_TEXT = ["text", "string", "plate", "phone", "email", "person
  * @param {import("./scope.js").Scope} scope
  * @param {Reference[]} offered
  * @param {string} always The title of no condition.
+ * @param {Record<string, string[]>} [byType] The operators that it offers.
  */
-export function conditionControl(binding, scope, offered, always) {
+export function conditionControl(binding, scope, offered, always, byType = OPERATORS) {
   const clauses = readCondition(binding.value);
   if (!clauses && typeof binding.value !== "string") return yaml(binding);
   if (!clauses) return grouped(binding.label, make("p", { class: "hint" }, conditionInWords(binding.value, scope)), line(binding, { isCode: true }));
@@ -43,14 +49,14 @@ export function conditionControl(binding, scope, offered, always) {
   };
   const fieldControl = (/** @type {number} */ index, /** @type {string | null} */ empty) => {
     const value = clauses[index]?.reference;
-    const choose = (/** @type {string} */ reference) => write(index, { reference, operator: operatorsOf(find(reference))[0], value: firstValue(find(reference)) });
+    const choose = (/** @type {string} */ reference) => write(index, { reference, operator: operatorsOf(find(reference), byType)[0], value: firstValue(find(reference)) });
     const label = index === 0 ? binding.label : word("and-label", { name: binding.label });
     return select({ id: `${binding.id}-${index}`, label, value, write: choose }, choices, { empty, current: value && scope.referenceTitle(value) });
   };
 
   const rows = clauses.map((clause, index) => {
     const [id, reference] = [`${binding.id}-${index}`, find(clause.reference)];
-    const operators = operatorsOf(reference).map((value) => ({ value, title: word(`operator-${value}`) }));
+    const operators = operatorsOf(reference, byType).map((value) => ({ value, title: word(`operator-${value}`) }));
     const chooseOperator = (/** @type {string} */ operator) => {
       const value = clauses[index].value ?? firstValue(reference);
       const ofReading = operator === "is" ? true : Number(value) || 0;
@@ -70,10 +76,13 @@ export function conditionControl(binding, scope, offered, always) {
   return grouped(binding.label, ...rows, fieldControl(clauses.length, clauses.length > 0 ? word("and-also") : always));
 }
 
-/** @param {Reference | undefined} reference */
-function operatorsOf(reference) {
+/**
+ * @param {Reference | undefined} reference
+ * @param {Record<string, string[]>} byType
+ */
+function operatorsOf(reference, byType) {
   const type = reference?.choices ? "choice" : (reference?.type ?? "text");
-  return OPERATORS[type] ?? OPERATORS[COMPARABLE_AS_TEXT.includes(type) ? "text" : "other"];
+  return byType[type] ?? byType[COMPARABLE_AS_TEXT.includes(type) ? "text" : "other"];
 }
 
 /**

@@ -1,7 +1,7 @@
 // The form of a step: what it does, its stage, its condition, where its result goes, and what happens if it is slow or fails.
 
 import { TIME_TYPES, argumentControls } from "./arguments.js";
-import { conditionControl } from "./conditions.js";
+import { OPERATORS_OF_DECISION, conditionControl } from "./conditions.js";
 import { duration, grouped, labelled, line, select, sourceText } from "./controls.js";
 import { readParts, writeParts } from "./expressions.js";
 import { CARDS, cardOf, newTask } from "./functions.js";
@@ -61,6 +61,7 @@ export class Form {
     const mayChangeAction = step.action !== undefined && step.lists.every(({ role, path }) => role === "catch" || stepsIn(scope.flow, path).length === 0);
     const isListed = isInList(step.at);
     const condition = this.#bind("if", word("only-if"), (one) => [...one.path, "if"]);
+    const operators = call === "human.approval" ? OPERATORS_OF_DECISION : undefined;
     if (kind === "unknown") return [this.#source()];
     if (kind === "start") return [...startControls(this), this.#settings(), step.task.schedule !== undefined && folded("source", word("source"), this.#source())];
     return [
@@ -73,7 +74,7 @@ export class Form {
       this.#settings(),
       make("hr", {}),
       isListed && this.#stage(),
-      isListed && (kind !== "switch" || step.task.if !== undefined) && conditionControl(condition, scope, scope.references(step), word("always")),
+      isListed && (kind !== "switch" || step.task.if !== undefined) && conditionControl(condition, scope, scope.references(step), word("always"), operators),
       !["switch", "wait", "set", "raise", "emit"].includes(kind) && this.#timeLimit(),
       kind === "call" && this.#failure(),
       step.action !== "refuse" && step.task.then !== undefined && this.#then(this.#bind("then", word("then"), (one) => [...one.path, "then"])),
