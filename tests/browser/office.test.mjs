@@ -25,7 +25,7 @@ before(async () => {
   await setup.rule(["Front door", "The Loft"]);
   await setup.visitors({ entrances: ["soho/front"], rooms: ["soho/loft"], reception: "host", host_minutes: "1", agreement_text: "No photos.\nWear your pass." });
   tablet = await setup.tablet("soho", TABLET);
-  await page.shows("8 of 9 done");
+  await page.shows("8 of 10 done");
   await page.save("checklist-done");
 
   // The front door is unlocked from 9 to 17 once the first key holder is in.

@@ -37,6 +37,9 @@ pub struct SetupProgress {
     pub rules: usize,
     /// Logins of tablets for which a password was chosen.
     pub tablets: usize,
+    /// A gateway of some building makes a backup each day.
+    #[serde(default)]
+    pub has_backups: bool,
     /// Where the API of this gateway is reached.
     pub url: String,
 }

@@ -20,6 +20,7 @@ pub enum Step {
     Visitors,
     Tablet,
     Fire,
+    Backups,
 }
 
 #[derive(Serialize)]
@@ -75,9 +76,9 @@ pub fn is_usable(progress: &SetupProgress) -> bool {
     [Step::Organisation, Step::Buildings, Step::People].into_iter().all(is_done) && (is_done(Step::Rules) || is_done(Step::Visitors))
 }
 
-pub fn all(progress: &SetupProgress) -> [StepState; 9] {
+pub fn all(progress: &SetupProgress) -> [StepState; 10] {
     use Step::*;
-    [Organisation, Buildings, Mail, Door, People, Rules, Visitors, Tablet, Fire].map(|step| state(progress, step))
+    [Organisation, Buildings, Mail, Door, People, Rules, Visitors, Tablet, Fire, Backups].map(|step| state(progress, step))
 }
 
 fn state(progress: &SetupProgress, step: Step) -> StepState {
@@ -95,6 +96,7 @@ fn state(progress: &SetupProgress, step: Step) -> StepState {
             progress.doors > 0
                 && buildings.iter().all(|building| building.has_fire_release && building.fire_flow_gap.is_none() || !building.has_doors)
         }
+        Step::Backups => progress.has_backups,
     };
     let address = match step {
         Step::Organisation => "/setup/organisation".into(),
@@ -109,13 +111,15 @@ fn state(progress: &SetupProgress, step: Step) -> StepState {
         Step::Visitors => "/setup/visitors".into(),
         Step::Tablet => "/setup/tablet".into(),
         Step::Fire => "/setup/fire".into(),
+        Step::Backups => "/settings/backups".into(),
     };
     StepState { step, is_done, is_blocked: matches!(step, Step::Rules | Step::Fire) && progress.doors == 0, address }
 }
 
-/// The first open step after `step`, or the checklist.
+/// The first open step after `step`, or the checklist. Backups are a form of the settings, to which only the checklist leads on.
 fn next(progress: &SetupProgress, step: Step) -> String {
-    let open = all(progress).into_iter().find(|other| other.step > step && !other.is_done && !other.is_blocked);
+    let mut later = all(progress).into_iter().filter(|other| other.step > step && other.step != Step::Backups);
+    let open = later.find(|other| !other.is_done && !other.is_blocked);
     open.map_or_else(|| "/setup".into(), |open| open.address)
 }
 

@@ -23,11 +23,13 @@ async fn show(app: App, _: ShowSetup) -> Result<Read<SetupProgress>, ApiError> {
     let progress = {
         let state = app.group.state().read();
         let sites = state.site_names();
+        let backups = state.declared_organisation().and_then(|organisation| organisation.backups.as_ref());
         let mut progress = SetupProgress {
             title: state.organisation_title().map(str::to_owned),
             has_mail_server: app.config.notify.mail.is_some() || state.mail_server().is_some(),
             buildings: sites.iter().filter(|site| !state.is_witness(site.as_str())).map(|site| building(&state, site)).collect(),
             rules: state.all_access_rules().filter(|rule| !rule.deny).count(),
+            has_backups: backups.is_some_and(|schedule| sites.iter().any(|site| schedule.applies_at(site.as_str()))),
             url: app.config.public_url(),
             ..SetupProgress::default()
         };
