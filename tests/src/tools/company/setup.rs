@@ -40,7 +40,7 @@ pub async fn declare_all(api: &Api, resources: impl IntoIterator<Item = Value>, 
     }
 }
 
-/// Waits until the mesh group and the groups of `sites` buildings have, at each of `nodes`, all that was declared at the first one.
+/// Waits until each of `nodes` has the groups of at least `sites` buildings, and in all its groups what was declared at the first one.
 pub async fn wait_mirrored(nodes: &[Node], sites: usize) {
     let groups_of = async |node: &Node| Some(node.api.try_call(ShowGatewayStatus {}).await?.data.groups);
     let groups = until_within(SETUP_TIMEOUT, "the gateway responds", async || groups_of(&nodes[0]).await).await;
@@ -48,11 +48,11 @@ pub async fn wait_mirrored(nodes: &[Node], sites: usize) {
     for node in nodes {
         until_within(SETUP_TIMEOUT, "all groups have the resources", async || {
             let groups = groups_of(node).await?;
-            let indexes = groups.iter().filter_map(|group| match group.group.site() {
+            let mut indexes = groups.iter().map(|group| match group.group.site() {
                 Some(_) => group.mirrored_index,
                 None => Some(group.declared_index),
             });
-            (indexes.filter(|index| *index >= declared).count() > sites).then_some(())
+            (groups.len() > sites && indexes.all(|index| index >= Some(declared))).then_some(())
         })
         .await;
     }

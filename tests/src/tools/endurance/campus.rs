@@ -69,7 +69,8 @@ impl Campus {
         let company = Company::new(people, doors, doors * 3 / 5, (people / 40).max(24));
         let by_site: Vec<Vec<usize>> = (0..SITES.len()).map(|site| company.doors_at(site)).collect();
         declare_all(api, company.resources(wall_now()), DEPLOY_LEN).await;
-        wait_mirrored(&mesh.nodes, SITES.len()).await;
+        // In the previous release, each of six gateways has the groups of only some buildings.
+        wait_mirrored(&mesh.nodes, 1).await;
         wait_for_device(mesh, &company.logins(doors - 1, mesh)[1].id).await;
         let (mut readers, mut turnstiles) = (BTreeMap::new(), BTreeMap::new());
         for [door, reader] in (0..doors).map(|door| company.logins(door, mesh)) {
