@@ -11,6 +11,8 @@ do:
          | if length > 0 then .[length / 3 | floor].leaves_door_open = true else . end }
     play: working-day
   - { set: { time: '${ $now + .days * 86400 }' }, do: [ play: jump ] }
+  # Until the monitor has seen the new reading, the last jump would count as silence.
+  - { request: { at: plant, path: /monitors/plant/cold-store }, save: monitor, until: '${ .monitor.data.state == "fine" }' }
   - { file: company/rules.yaml, save: text }
   - request: { at: hq, path: /apply, body: '${ .text | sub("silent_after: P7D"; "silent_after: PT15M") }' }
   - each:

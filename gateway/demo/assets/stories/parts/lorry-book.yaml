@@ -7,7 +7,7 @@ do:
       path: /registers/lorry/entries
       body:
         site: plant
-        key: ${ .lorry.order }
+        key: ${ "\(.run)-\(.lorry.order)" }
         values: '${ (.lorry | { plate, driver, phone, order }) + { slot: { from: (.slot | todate), until: (.slot + 3600 | todate) } } }'
     save: booked
     until: true
