@@ -147,7 +147,7 @@ export default {
 
   "open-door": { as: "gus", at: "/doors/hq/turnstile-1", height: 580 },
   "watch-list": { as: "gus", at: "/watch-list", height: 760 },
-  blocks: { as: "gus", at: block },
+  blocks: { as: "gus", at: block, steps: (page) => page.getByText("Not confirmed").waitFor({ state: "hidden" }) },
   drill: { as: "gus", at: "/muster/hq" },
   doors: { as: "gus", at: (demo) => demo.alarm().then(() => "/doors?site=plant"), steps: showAlarm, last: true },
 
@@ -168,7 +168,8 @@ export default {
     values: { title: "Cold store 1", "reading.0": "depot/temperature-1/temperature", "value.0": "8", team: "guard" },
     height: 860,
   },
-  monitor: { as: "olga", at: "/monitors/hq/office" },
+  // Only the gateway of the plant has the curve.
+  monitor: { as: "olga", at: "/monitors", steps: (page, demo) => page.goto(`${demo.address}/seat/olga@plant?/monitors/plant/cold-store`), height: 860 },
   "visit-kind": {
     as: "olga",
     at: "/settings/visit-kinds/new",
