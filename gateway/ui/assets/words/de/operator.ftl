@@ -44,7 +44,7 @@ map-backlog = { $count ->
     [one] Eine Meldung wartet und wird später gesendet.
    *[other] { $count } Meldungen warten und werden später gesendet.
 }
-map-answered = Antwort um { $time }
+map-answered = Letzte Antwort: { $time }
 map-unused = Noch nicht benutzt
 map-not-known = Hier nicht bekannt
 map-problem = Gestört

@@ -44,7 +44,7 @@ map-backlog = { $count ->
     [one] One report waits, and is sent later.
    *[other] { $count } reports wait, and are sent later.
 }
-map-answered = Answered at { $time }
+map-answered = Last answer: { $time }
 map-unused = Not used yet
 map-not-known = Not known here
 map-problem = Has a problem
