@@ -188,7 +188,9 @@ impl Run {
                     world.run_step(&step).await;
                 }
                 self.log(&format!("upgrade {index}"));
+                let led = sites_led_by(&world.mesh.nodes[index]).await;
                 let stopped = Instant::now();
+                led.into_iter().for_each(|site| campus.state().outages.add_stop_of_older_leader(site, stopped));
                 world.upgrade(index, &self.program, patience).await;
                 let times = FaultTimes { began: stopped, in_effect: stopped, ended: Instant::now() };
                 campus.state().outages.add_fault(&Fault::Restart(index), times);
@@ -202,12 +204,10 @@ impl Run {
             is_upgraded.set(true);
         };
         let passes = Box::pin(passes::walk(campus, duration, &is_upgraded));
-        let cards = Box::pin(cards::walk(campus, passes::count_holders(campus), &is_upgraded));
-        let ((), issued, longest_pause) = tokio::join!(Box::pin(faults), passes, cards);
-        self.log(&format!(
-            "upgraded; a building opened for no card for at most {longest_pause:.1?}; done: {}",
-            json!(*campus.done.borrow())
-        ));
+        let cards = Box::pin(cards::walk(campus, &is_upgraded));
+        let ((), issued, ()) = tokio::join!(Box::pin(faults), passes, cards);
+        let kept_out = campus.state().outages.count_by_cause();
+        self.log(&format!("upgraded; done: {}; kept out: {}", json!(*campus.done.borrow()), json!(kept_out)));
         for what in ["passes_admitted", "cards_admitted"] {
             if !campus.done.borrow().contains_key(what) {
                 campus.fail(Check::Progress, format!("the upgrade had no {what}"));
@@ -299,6 +299,13 @@ impl Run {
     fn log(&self, line: &str) {
         eprintln!("{} {:>8.1} s  {line}", spalla_broker::clock::wall_now(), self.started.elapsed().as_secs_f32());
     }
+}
+
+/// The buildings whose groups a gateway leads. Empty if it does not answer.
+async fn sites_led_by(node: &Node) -> Vec<String> {
+    let Some(status) = node.api.try_get("/status").await else { return Vec::new() };
+    let led = status.data()["groups"].as_array().into_iter().flatten().filter(|group| group["leader"] == status.data()["node"]);
+    led.filter_map(|group| Some(group["group"].as_str()?.strip_prefix("site:")?.to_owned())).collect()
 }
 
 /// Devices take the port of their building from its first gateway.

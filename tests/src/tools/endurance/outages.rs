@@ -9,6 +9,8 @@ use std::time::{Duration, Instant};
 const TAKEOVER_MAX: Duration = Duration::from_secs(10);
 /// For the only gateway of a building to start again, and for all its devices to return.
 const RESTART_MAX: Duration = Duration::from_secs(30);
+/// From the signal until a gateway of the previous release has stopped.
+const OLDER_STOP_MAX: Duration = Duration::from_secs(3);
 /// A card that was presented this long before a fault may still be on its way.
 const IN_FLIGHT_MAX: Duration = Duration::from_secs(1);
 
@@ -49,6 +51,11 @@ impl Outages {
             let until = if has_spare { times.in_effect + TAKEOVER_MAX } else { times.ended + RESTART_MAX };
             self.periods.push(Outage { site, cause, from: times.began, until: Some(until) });
         }
+    }
+
+    /// Release 0.2.0 stops without handing over the groups that it leads, also those of other buildings, so an opening on its way is lost.
+    pub fn add_stop_of_older_leader(&mut self, site: String, at: Instant) {
+        self.periods.push(Outage { site, cause: "older_leader", from: at, until: Some(at + OLDER_STOP_MAX) });
     }
 
     /// The number of cards that each cause has kept out.

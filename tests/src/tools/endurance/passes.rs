@@ -1,14 +1,14 @@
 //! Passes that a flow issues during a rolling upgrade, and that outlast it.
 
 use super::campus::{Badge, Campus, require, text};
-use crate::tools::company::{Company, SITES};
+use crate::tools::company::SITES;
 use futures::future::join_all;
 use serde_json::{Value, json};
 use std::cell::Cell;
 use std::time::{Duration, Instant};
 
-/// They share three entrances.
-const HOLDERS_MAX: usize = 30;
+/// They share three entrances. They are guests, because a rule that denies an employee also stops their pass.
+const HOLDERS: usize = 30;
 const WALK_INTERVAL: Duration = Duration::from_secs(2);
 const VALID_MS: u64 = 2 * 86_400_000;
 
@@ -23,16 +23,10 @@ pub async fn declare(campus: &Campus) {
     campus.apis[0].declare(&campus.resources("passes.yaml")).await;
 }
 
-/// The first employees hold passes, and the others use their cards.
-pub fn count_holders(campus: &Campus) -> usize {
-    (campus.people / 2).min(HOLDERS_MAX)
-}
-
 /// Issues passes all through `duration`, so that each mix of builds issues some. Their holders walk until the mesh is upgraded.
 pub async fn walk(campus: &Campus, duration: Duration, is_upgraded: &Cell<bool>) -> Vec<Pass> {
-    let count = count_holders(campus);
-    let walks = (0..count).map(|person| async move {
-        tokio::time::sleep(duration.mul_f64(person as f64 / count as f64)).await;
+    let walks = (0..HOLDERS).map(|person| async move {
+        tokio::time::sleep(duration.mul_f64(person as f64 / HOLDERS as f64)).await;
         let pass = Pass::issue(campus, person).await?;
         while !is_upgraded.get() {
             if pass.enter_and_leave(campus).await {
@@ -72,7 +66,7 @@ pub async fn end(campus: &Campus, passes: &[Pass], patience: Duration) {
 
 impl Pass {
     async fn issue(campus: &Campus, person: usize) -> Option<Self> {
-        let (site, holder, now) = (person % SITES.len(), Company::person_id(person), spalla_broker::clock::wall_now());
+        let (site, holder, now) = (person % SITES.len(), format!("guest-{person}@example.org"), spalla_broker::clock::wall_now());
         let input = json!({ "holder": holder, "from": now.to_rfc3339(), "until": now.plus(VALID_MS).to_rfc3339() });
         let start = json!({ "flow": "endurance/pass", "input": input, "key": format!("pass-{person}") });
         let issue = async || -> Result<Self, String> {
