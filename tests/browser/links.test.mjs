@@ -183,7 +183,7 @@ test("pages that answer a form", async () => {
     await readers.tablet.send("/kiosk?step=register", { name: "Kim Kiosk", host: "Anna Host" }),
     await readers.tablet.read({ address: "/kiosk/welcome", language: "de" }),
     await readers.olga.send("/people/import", { file: "Name,E-mail\nNina New,nina@example.com\n" }),
-    await readers.olga.send("/access/holidays", { calendar: "closed" }, /hq\/holidays/),
+    await readers.olga.send("/access/holidays", { calendar: "closed" }, /depot\/holidays/),
     await readers.olga.askFirst("/delete", { kind: "access-rule", name: "workshop" }),
     await readers.anna.send("/requests/new?flow=spalla%2Fmaterial-pass", { "field.site": "hq", "field.carrier": "anna@example.com" }),
     await readers.wanda.send("/muster/hq", {}, /finish/),

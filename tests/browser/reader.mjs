@@ -131,7 +131,7 @@ export class Reader {
 
   // The question about a form's effects on access. The gateway asks it of no script in a page, so the form is sent from outside.
   async askFirst(address, form) {
-    const response = await this.page.request.post(address, { form, headers: { "sec-fetch-site": "same-origin" } });
+    const response = await this.page.request.post(this.page.interface + address, { form, headers: { "sec-fetch-site": "same-origin" } });
     const template = response.headers()["spalla-template"];
     if (template) templates.add(template);
     const html = await response.text();

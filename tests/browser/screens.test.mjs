@@ -99,11 +99,11 @@ async function shows(tablet, selector) {
 }
 
 // Runs in the page: the bytes that were transferred to load it, with headers. Live updates, which use `fetch`, are not part of that.
-// Nor are the rows of a list after the twentieth, whose number depends on how long the demo has run.
+// Nor are the rows of a list or a choice after the twentieth, whose number depends on the company and on how long the demo has run.
 function loadedBytes() {
   const [navigation] = performance.getEntriesByType("navigation");
   const files = performance.getEntriesByType("resource").filter((file) => file.initiatorType !== "fetch" && file.startTime <= navigation.loadEventStart);
-  const laterRows = [...document.querySelectorAll("main :is(tbody, .timeline, [data-rows]) > :nth-child(n + 21)")].map((row) => row.outerHTML);
+  const laterRows = [...document.querySelectorAll("main :is(tbody, .timeline, .list, [data-rows], select) > :nth-child(n + 21)")].map((row) => row.outerHTML);
   const isCompressed = navigation.encodedBodySize < navigation.decodedBodySize;
   return [navigation, ...files].reduce((sum, entry) => sum + entry.transferSize, 0) - (isCompressed ? 0 : new Blob(laterRows).size);
 }
