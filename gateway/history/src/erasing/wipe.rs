@@ -19,19 +19,9 @@ const LOG_HEADER_LEN: u64 = 32;
 const LOG_SALT_OFFSET: u64 = 16;
 const FRAME_HEADER_LEN: u64 = 24;
 
-const _: () = assert!(
-    has_page_table(env!("LIBSQLITE3_FLAGS", "build in the folder of the sources: .cargo/config.toml there configures SQLite").as_bytes()),
-    "erasure needs -DSQLITE_ENABLE_DBPAGE_VTAB; add it to LIBSQLITE3_FLAGS, or unset that variable"
-);
-
-const fn has_page_table(mut flags: &[u8]) -> bool {
-    while let [_, rest @ ..] = flags {
-        if matches!(flags.first_chunk(), Some(b"-DSQLITE_ENABLE_DBPAGE_VTAB")) {
-            return true;
-        }
-        flags = rest;
-    }
-    false
+/// `.cargo/config.toml` gives SQLite that table, but `cargo install --git` does not read this file.
+pub fn has_page_table(connection: &Connection) -> rusqlite::Result<bool> {
+    connection.query_row("SELECT sqlite_compileoption_used('ENABLE_DBPAGE_VTAB')", [], |row| row.get(0))
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,7 +4,7 @@ use super::pace::Pace;
 use super::progress::{self, UNUSED_SPACE};
 use crate::database::rewrite;
 use crate::disk::disk_space;
-use crate::erasing::wipe::{Step, Wipe};
+use crate::erasing::wipe::{Step, Wipe, has_page_table};
 use crate::{History, HistoryError};
 use spalla_shared::erasure::Erasure;
 use std::sync::Arc;
@@ -38,6 +38,9 @@ impl History {
 
     fn wipe_all_pages(&self) -> Result<(), HistoryError> {
         let background = self.background();
+        if !background.run(|connection| has_page_table(connection))? {
+            return self.rewrite();
+        }
         let mut pace = Pace::new(&self.inner.awaited_searches);
         let mut wipe = background.run(|connection| Wipe::new(connection))?;
         let mut waits = 0;
@@ -63,7 +66,7 @@ impl History {
         self.background().run(|connection| rewrite::empty_log(connection))
     }
 
-    /// Writes the file anew, without unused parts. New records wait meanwhile, so this is not for a gateway that runs. Blocks.
+    /// Writes the file anew, without unused parts. New records wait meanwhile, so a gateway that runs wipes instead, if it can. Blocks.
     pub fn rewrite(&self) -> Result<(), HistoryError> {
         self.background().run(|connection| rewrite::rewrite(connection))
     }

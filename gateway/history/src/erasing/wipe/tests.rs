@@ -118,3 +118,8 @@ fn a_damaged_page_ends_a_wipe_with_an_error_at_worst() {
     }
     assert!((20..2_000).contains(&errors), "{errors}");
 }
+
+#[test]
+fn a_build_in_the_checkout_wipes_in_steps() {
+    assert_eq!(super::has_page_table(&rusqlite::Connection::open_in_memory().unwrap()), Ok(true));
+}
