@@ -121,7 +121,7 @@ async fn the_first_scheduled_backup_is_made_at_once(olga: &Browser) {
     assert!(!between(&unsaved, r#"name="enabled""#, ">").contains("checked"), "{unsaved}");
     assert!(olga.page("/setup").await.contains("No backup is made"));
     save(olga, "/settings/backups", &[("enabled", "yes"), ("at", "02:00"), ("keep", "2")]).await;
-    assert!(olga.page("/setup").await.contains("A copy of everything, each day"));
+    assert!(olga.page("/setup").await.contains("Daily backups are switched on"));
     let stored = until("the backup has ended", async || {
         let stored = olga.api.call(ListBackups {}).await.ok()?.data.pop()?.backups;
         stored.filter(|stored| !stored.is_due || stored.problem.is_some())

@@ -45,6 +45,7 @@ setup-fire-gap = Türen können bei einem Brand verschlossen bleiben
 setup-fire-help = Ihre Brandmeldezentrale kann Spalla die Türen freigeben und alle warnen lassen. Das ergänzt einen Fluchtweg, der ohne Spalla funktioniert, und ersetzt ihn nicht.
 setup-step-backups = Sicherungen
 setup-short-backups = Sicherungen
+setup-has-backups = Tägliche Sicherungen sind eingeschaltet
 setup-backups-off = Es wird keine Sicherung erstellt
 setup-no-door = Fügen Sie zuerst eine Tür hinzu.
 setup-fire-panel = Brandmeldezentrale

@@ -45,6 +45,7 @@ setup-fire-gap = Doors can stay shut in a fire
 setup-fire-help = Your fire alarm panel can make Spalla release the doors and warn everybody. This adds to a way out that works without Spalla, and does not replace it.
 setup-step-backups = Backups
 setup-short-backups = Backups
+setup-has-backups = Daily backups are switched on
 setup-backups-off = No backup is made
 setup-no-door = Add a door first.
 setup-fire-panel = Fire alarm panel
