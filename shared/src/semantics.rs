@@ -12,8 +12,8 @@
 //! | 4 | [`PLANS`]; [`TIME_OF_DAY`]; [`PASSAGES`]; [`FIELDS`]; [`BUTTONS`]; [`BUILDING_WORK`]; [`REGISTERS`]; the key `spalla/effects` of flows; a recovery skips the item numbers of all sites; stubs of ended visits; the identity of names; the cases of an erasure |
 //!
 //! Version 1 is that of the last build without policies, `tests/baseline/1/COMMIT`. Version 2 is that of release 0.1.0,
-//! `tests/baseline/2/COMMIT`. Version 3 is that of release 0.2.0, `tests/baseline/3/COMMIT`. None of them ever changes again. A newer
-//! version can change until a release contains it.
+//! `tests/baseline/2/COMMIT`. Version 3 is that of release 0.2.0, `tests/baseline/3/COMMIT`. Version 4 is that of release 0.3.0,
+//! `tests/baseline/4/COMMIT`. None of them ever changes again. A newer version can change until a release contains it.
 //!
 //! The same number guards features. A catalog function, an expression builtin, or a key of a resource or one of its values that is newer than
 //! the baseline is listed in [`INTRODUCED`] with its version. The gateway that proposes a deploy puts the highest one into the command, and `apply`
@@ -26,9 +26,9 @@ use std::sync::LazyLock;
 /// The version at the start of every log. Never changes: an old log must replay to the same state.
 pub const BASELINE: u32 = 1;
 /// The newest version that this build supports.
-pub const VERSION: u32 = 4;
+pub const VERSION: u32 = 5;
 /// The newest version that a release contains. `shared/engine/tests/golden` has frozen logs of each version up to this one.
-pub const RELEASED: u32 = 3;
+pub const RELEASED: u32 = 4;
 /// Emergency openings outrank a lockdown, and no lockdown refuses an exit.
 pub const EMERGENCIES: u32 = 2;
 /// The command `RevokeSigningKeys`.
