@@ -146,7 +146,7 @@ async fn report(client: Client, Query(query): Query<ReportForm>) -> Result<Respo
         None => client.zone(None).await?,
     };
     let days_ago = |days: i64| {
-        let now = jiff::Timestamp::now().to_zoned(jiff::tz::TimeZone::get(&zone).unwrap_or(jiff::tz::TimeZone::UTC));
+        let now = jiff::Timestamp::now().to_zoned_datetime(jiff::tz::TimeZone::get(&zone).unwrap_or(jiff::tz::TimeZone::UTC));
         now.date().saturating_sub(jiff::Span::new().days(days)).to_string()
     };
     let or = |text: String, default: String| if text.is_empty() { default } else { text };

@@ -23,7 +23,7 @@ pub fn report_ready(address: &str) {
 pub fn print_event(text: &str) {
     if SHOWS_EVENTS.load(Ordering::Relaxed) {
         // A program that has read the address may have closed the pipe.
-        let _ = writeln!(std::io::stdout(), "{}  {text}", jiff::Zoned::now().strftime("%H:%M:%S"));
+        let _ = writeln!(std::io::stdout(), "{}  {text}", jiff::ZonedDateTime::now().strftime("%H:%M:%S"));
     }
 }
 

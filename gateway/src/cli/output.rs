@@ -181,7 +181,7 @@ fn move_to_zone(text: &str, zone: &TimeZone) -> Option<String> {
         return None;
     }
     let at: jiff::Timestamp = text.parse().ok()?;
-    Some(at.to_zoned(zone.clone()).strftime("%Y-%m-%dT%H:%M:%S%:z").to_string())
+    Some(at.to_zoned_datetime(zone.clone()).strftime("%Y-%m-%dT%H:%M:%S%:z").to_string())
 }
 
 /// Formats milliseconds since the epoch as [`cell`] does a time.

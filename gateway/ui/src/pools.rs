@@ -75,7 +75,7 @@ fn stretch(day: PoolPeriod, from: Time, until: Time) -> Value {
 fn marks(pool: &PoolDay, date: Date) -> Vec<Value> {
     let zone = TimeZone::get(&pool.time_zone).unwrap_or(TimeZone::UTC);
     let mark = |hour: i8| {
-        let at = date.at(hour, 0, 0, 0).to_zoned(zone.clone()).ok()?.timestamp();
+        let at = date.at(hour, 0, 0, 0).to_zoned_datetime(zone.clone()).ok()?.timestamp();
         let at = Time(spalla_shared::time::Timestamp(at.as_millisecond()));
         Some(json!({ "hour": format!("{hour:02}"), "x": percent(pool.period, at) }))
     };

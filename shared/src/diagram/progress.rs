@@ -63,7 +63,7 @@ impl Progress {
                 continue;
             }
             let since = position["since"].as_i64().and_then(|at| jiff::Timestamp::from_millisecond(at).ok());
-            let since = since.map(|at| at.to_zoned(zone.clone()).strftime(" since %H:%M").to_string()).unwrap_or_default();
+            let since = since.map(|at| at.to_zoned_datetime(zone.clone()).strftime(" since %H:%M").to_string()).unwrap_or_default();
             let waits = match waits_for {
                 "effect" => "waits for a response",
                 "timer" => "waits for a timer",

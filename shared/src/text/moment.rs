@@ -59,7 +59,7 @@ impl MomentReader {
             return Ok(Moment::default());
         }
         if let Ok(at) = text.parse::<jiff::Timestamp>() {
-            return Ok(whole(at.to_zoned(self.zone.clone()).datetime()));
+            return Ok(whole(at.to_zoned_datetime(self.zone.clone()).datetime()));
         }
         // Without a time, this would be midnight.
         if let Some(at) = text.parse::<DateTime>().ok().filter(|_| text.contains(':')) {
@@ -195,7 +195,7 @@ fn excel(text: &str) -> Option<Moment> {
     }
     let part: f64 = format!("0.{part}0").parse().ok()?;
     let seconds = (days.parse::<i64>().ok()? - EXCEL_EPOCH) * 86_400 + ((part * 1440.0).round() as i64) * 60;
-    let at = jiff::Timestamp::from_second(seconds).ok()?.to_zoned(TimeZone::UTC).datetime();
+    let at = jiff::Timestamp::from_second(seconds).ok()?.to_zoned_datetime(TimeZone::UTC).datetime();
     if is_time_only && part == 0.0 {
         return None;
     }

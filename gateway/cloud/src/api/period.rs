@@ -41,7 +41,7 @@ impl Period {
     }
 
     fn start_of(&self, day: Date) -> Result<Timestamp, ApiError> {
-        let start = day.to_zoned(self.zone.clone()).map_err(|error| ApiError::invalid(error.to_string()))?;
+        let start = day.to_zoned_datetime(self.zone.clone()).map_err(|error| ApiError::invalid(error.to_string()))?;
         Ok(Timestamp(start.timestamp().as_millisecond()))
     }
 }

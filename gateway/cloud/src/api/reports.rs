@@ -49,7 +49,7 @@ async fn report(app: App, Session { operator, .. }: Session, ShowReport { query 
             for (hour, usage) in hours {
                 let Ok(start) = Timestamp::from_millisecond(hour.saturating_mul(HOUR_MS)) else { continue };
                 // In zones with half hours, the first hour of a day begins on the day before.
-                days.entry(start.to_zoned(period.zone.clone()).date().max(period.from)).or_default().add(&usage);
+                days.entry(start.to_zoned_datetime(period.zone.clone()).date().max(period.from)).or_default().add(&usage);
             }
             days.into_iter().map(|(day, usage)| ReportLine::new(String::new(), day.to_string(), None, usage)).collect()
         }

@@ -6,7 +6,8 @@
 //! With `*` before the format, all after `[` is padded at its beginning, encrypted with AES-CBC, and written in hexadecimal.
 
 use crate::crc::crc16;
-use aes::cipher::{BlockCipher, BlockDecryptMut, BlockEncryptMut, KeyInit, KeyIvInit};
+use aes::cipher::consts::U16;
+use aes::cipher::{BlockCipherDecrypt, BlockCipherEncrypt, BlockModeDecrypt, BlockModeEncrypt, KeyInit, KeyIvInit};
 use spalla_shared::time::Timestamp;
 
 /// Three hexadecimal digits.
@@ -134,18 +135,18 @@ fn crypt(key: &[u8], bytes: Vec<u8>, encrypts: bool) -> Option<Vec<u8>> {
     }
 }
 
-fn crypt_with<C: BlockCipher + BlockEncryptMut + BlockDecryptMut + KeyInit>(
+fn crypt_with<C: BlockCipherEncrypt<BlockSize = U16> + BlockCipherDecrypt + KeyInit>(
     key: &[u8],
     mut bytes: Vec<u8>,
     encrypts: bool,
 ) -> Option<Vec<u8>> {
-    let blocks = bytes.as_chunks_mut::<BLOCK_LEN>().0.iter_mut().map(|block| &mut block[..]);
+    let blocks = bytes.as_chunks_mut::<BLOCK_LEN>().0.iter_mut();
     if encrypts {
         let mut cipher = cbc::Encryptor::<C>::new_from_slices(key, &[0; BLOCK_LEN]).ok()?;
-        blocks.for_each(|block| cipher.encrypt_block_mut(block.into()));
+        blocks.for_each(|block| cipher.encrypt_block(block.into()));
     } else {
         let mut cipher = cbc::Decryptor::<C>::new_from_slices(key, &[0; BLOCK_LEN]).ok()?;
-        blocks.for_each(|block| cipher.decrypt_block_mut(block.into()));
+        blocks.for_each(|block| cipher.decrypt_block(block.into()));
     }
     Some(bytes)
 }

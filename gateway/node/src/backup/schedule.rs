@@ -127,7 +127,7 @@ impl ScheduledBackups {
 /// The last scheduled time that is not after `now`.
 fn last_time(schedule: &BackupSchedule, zone: &str, now: Timestamp) -> Option<Timestamp> {
     let ((hour, minute), zone) = (schedule.time()?, TimeZone::get(zone).unwrap_or(TimeZone::UTC));
-    let today = now.to_zoned(zone.clone()).date();
+    let today = now.to_zoned_datetime(zone.clone()).date();
     let times = [today, today.yesterday().ok()?].into_iter().filter_map(|day| zone.to_timestamp(day.at(hour, minute, 0, 0)).ok());
     times.filter(|time| *time <= now).max()
 }

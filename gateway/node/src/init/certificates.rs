@@ -125,7 +125,7 @@ fn params(common_name: &str, years: i32, names: Vec<String>) -> Result<Certifica
     let mut params = CertificateParams::new(names)?;
     params.distinguished_name = DistinguishedName::new();
     params.distinguished_name.push(DnType::CommonName, common_name);
-    let today = jiff::Timestamp::now().to_zoned(jiff::tz::TimeZone::UTC).date();
+    let today = jiff::Timestamp::now().to_zoned_datetime(jiff::tz::TimeZone::UTC).date();
     // Valid since last year, so that a gateway with a wrong clock accepts it. Day 28 exists in every month.
     let year = i32::from(today.year());
     let month = u8::try_from(today.month()).unwrap_or(1);

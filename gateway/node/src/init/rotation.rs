@@ -61,7 +61,7 @@ impl AuthorityRotation {
 
     /// One that has no other key: each key decrypts the secrets in the backups of its time.
     fn former_folder(&self) -> PathBuf {
-        let today = jiff::Timestamp::now().to_zoned(jiff::tz::TimeZone::UTC).date();
+        let today = jiff::Timestamp::now().to_zoned_datetime(jiff::tz::TimeZone::UTC).date();
         let (mut folder, mut number) = (self.folder.join(format!("former-{today}")), 1_u32);
         while std::fs::read_to_string(folder.join(CA_KEY_FILE)).is_ok_and(|key| key != self.current.key_pem()) {
             number += 1;

@@ -118,7 +118,7 @@ impl Package {
         let strings = self.relationships(&workbook)?.into_iter().find(|relationship| relationship.kind.ends_with("/sharedStrings"));
         // Some programs refer to this part without writing it.
         let strings = strings.and_then(|strings| self.part(&strings.target).ok()).unwrap_or_default();
-        let (sheet, today) = (self.part(&sheet)?, jiff::Zoned::now().date().at(0, 0, 0, 0));
+        let (sheet, today) = (self.part(&sheet)?, jiff::ZonedDateTime::now().date().at(0, 0, 0, 0));
         let mut marks = strike_rules::find(&sheet, &styles, rows, today);
         marks.rows.extend(marked_rows::find(&sheet, &styles, &strings));
         marks.unclear_rows.retain(|row| !marks.rows.contains(row));

@@ -89,7 +89,7 @@ async fn show(client: Client, Path(name): Path<String>) -> Result<Response, Page
 }
 
 fn rows_of(calendar: &HolidayCalendar) -> Vec<Row> {
-    let this_year = jiff::Timestamp::now().to_zoned(jiff::tz::TimeZone::UTC).year();
+    let this_year = jiff::Timestamp::now().to_zoned_datetime(jiff::tz::TimeZone::UTC).year();
     calendar.holidays.iter().map(|holiday| Row::of(holiday, this_year)).collect()
 }
 

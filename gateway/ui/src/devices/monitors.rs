@@ -80,7 +80,7 @@ impl Period {
             return Ok(PeriodQuery { from: Some(Time(Timestamp(from))), until: None });
         }
         let zone = TimeZone::get(zone).unwrap_or(TimeZone::UTC);
-        let start = |day: Date| Some(Time(Timestamp(day.to_zoned(zone.clone()).ok()?.timestamp().as_millisecond())));
+        let start = |day: Date| Some(Time(Timestamp(day.to_zoned_datetime(zone.clone()).ok()?.timestamp().as_millisecond())));
         let from = self.from.parse().ok().and_then(start);
         let until = self.until.parse::<Date>().ok().and_then(|day| day.tomorrow().ok()).and_then(start);
         match from.zip(until) {

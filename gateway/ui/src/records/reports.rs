@@ -49,7 +49,7 @@ async fn show(client: Client, Query(choice): Query<Choice>) -> Result<Response, 
 
 /// The periods that one click chooses, each with `days`, `from` and `until`. The first is today.
 pub fn periods(zone: &str) -> [Value; 4] {
-    let today = jiff::Timestamp::now().to_zoned(jiff::tz::TimeZone::get(zone).unwrap_or(jiff::tz::TimeZone::UTC)).date();
+    let today = jiff::Timestamp::now().to_zoned_datetime(jiff::tz::TimeZone::get(zone).unwrap_or(jiff::tz::TimeZone::UTC)).date();
     PERIODS.map(|days| json!({ "days": days, "from": today.saturating_sub((days - 1).days()).to_string(), "until": today.to_string() }))
 }
 

@@ -6,7 +6,7 @@ use crate::words::translations::{Words, counted};
 use fluent_bundle::FluentArgs;
 use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, Zoned};
+use jiff::{Timestamp, ZonedDateTime};
 use minijinja::Value;
 use std::sync::LazyLock;
 
@@ -50,7 +50,7 @@ impl Calendar {
             language: language.to_owned(),
             has_twelve_hours: language == "en" && TWELVE_HOUR_REGIONS.contains(&region),
             is_month_first: MONTH_FIRST_REGIONS.contains(&region),
-            today: Some(Timestamp::now().to_zoned(zone.clone()).date()),
+            today: Some(Timestamp::now().to_zoned_datetime(zone.clone()).date()),
             zone,
             names_zone: false,
         }
@@ -114,7 +114,7 @@ impl Calendar {
 
     /// The days and hours of a visit: `Today, 09:00 – 11:00`. `is_daily`: these hours on each of several days.
     pub fn period(&self, from: &Value, until: &Value, is_daily: bool) -> String {
-        let moment = |at: &Zoned| format!("{}, {}", self.write_day(at.date()), self.write_time(at));
+        let moment = |at: &ZonedDateTime| format!("{}, {}", self.write_day(at.date()), self.write_time(at));
         match (local(from, &self.zone), local(until, &self.zone)) {
             (Some(from), Some(until)) if from.date() == until.date() => format!("{} – {}", moment(&from), self.write_time(&until)),
             (Some(from), Some(until)) if is_daily => {
@@ -143,7 +143,7 @@ impl Calendar {
         written + rest
     }
 
-    fn write_time(&self, at: &Zoned) -> String {
+    fn write_time(&self, at: &ZonedDateTime) -> String {
         let time = at.strftime(if self.has_twelve_hours { "%-I:%M %P" } else { "%H:%M" });
         if self.names_zone { format!("{time} {}", at.strftime("%Z")) } else { time.to_string() }
     }
@@ -221,7 +221,7 @@ pub fn form_time(at: &Value, zone: &str) -> String {
 /// The instant of a local time from a form, RFC 3339.
 pub fn from_form(text: &str, zone: &str) -> Option<String> {
     let local: DateTime = text.parse().ok()?;
-    Some(local.to_zoned(find_zone(zone)).ok()?.timestamp().to_string())
+    Some(local.to_zoned_datetime(find_zone(zone)).ok()?.timestamp().to_string())
 }
 
 /// For forms and files; people get a [`Calendar`]. `format`: as for `strftime`.
@@ -229,14 +229,14 @@ pub fn format(at: &Value, zone: &str, format: &str) -> String {
     local(at, &find_zone(zone)).map(|local| local.strftime(format).to_string()).unwrap_or_default()
 }
 
-fn local(at: &Value, zone: &TimeZone) -> Option<Zoned> {
+fn local(at: &Value, zone: &TimeZone) -> Option<ZonedDateTime> {
     let Some(text) = at.as_str() else {
         let instant = Timestamp::from_millisecond(i64::try_from(at.clone()).ok()?).ok()?;
-        return Some(instant.to_zoned(zone.clone()));
+        return Some(instant.to_zoned_datetime(zone.clone()));
     };
     match text.parse::<Timestamp>() {
-        Ok(instant) => Some(instant.to_zoned(zone.clone())),
-        Err(_) => text.parse::<DateTime>().ok()?.to_zoned(zone.clone()).ok(),
+        Ok(instant) => Some(instant.to_zoned_datetime(zone.clone())),
+        Err(_) => text.parse::<DateTime>().ok()?.to_zoned_datetime(zone.clone()).ok(),
     }
 }
 

@@ -39,7 +39,7 @@ fn next_in_any_hour(cron: &Cron, rules: &TimeZoneRules, now: Timestamp) -> Optio
 
 /// The next matching local time. Calculates as if local time were UTC, which has no gaps.
 fn search(cron: &Cron, from: WallTime, inclusive: bool) -> Option<WallTime> {
-    let from = jiff::Timestamp::from_millisecond(from.0).ok()?.to_zoned(jiff::tz::TimeZone::UTC);
+    let from = jiff::Timestamp::from_millisecond(from.0).ok()?.to_zoned_datetime(jiff::tz::TimeZone::UTC);
     let next = cron.find_next_occurrence(&from, inclusive).ok()?;
     Some(WallTime(next.timestamp().as_millisecond()))
 }

@@ -25,7 +25,7 @@ pub fn resolve(name: &str, at: Timestamp) -> Result<TimeZoneRules, UnknownTimeZo
         return Ok(TimeZoneRules::default());
     }
     let zone = find(name)?;
-    let year = jiff::Timestamp::from_millisecond(at.millis()).unwrap_or_default().to_zoned(TimeZone::UTC).year().clamp(1, 9000);
+    let year = jiff::Timestamp::from_millisecond(at.millis()).unwrap_or_default().to_zoned_datetime(TimeZone::UTC).year().clamp(1, 9000);
     let start_of = |year| TimeZone::UTC.to_timestamp(date(year, 1, 1).at(0, 0, 0, 0)).unwrap_or_default();
     let (start, end) = (start_of(year - 1), start_of(year + 1 + YEARS_AHEAD));
     let mut rules = TimeZoneRules { initial_offset: zone.to_offset(start).seconds(), transitions: Vec::new() };

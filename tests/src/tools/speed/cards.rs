@@ -65,7 +65,7 @@ async fn import_until(is_done: &Cell<bool>, program: &str, node: &Node, lists: &
 
 /// Returns the number of reports.
 async fn report_until(is_done: &Cell<bool>, node: &Node) -> i32 {
-    let today = jiff::Timestamp::now().to_zoned(TimeZone::UTC).date();
+    let today = jiff::Timestamp::now().to_zoned_datetime(TimeZone::UTC).date();
     let mut count: i32 = 0;
     while !is_done.get() {
         let from = today.saturating_sub((count % REPORT_PERIODS).days());

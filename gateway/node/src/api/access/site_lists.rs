@@ -3,7 +3,7 @@
 use crate::api::{App, Routes};
 use crate::lists;
 use bytes::Bytes;
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 use jiff::tz::TimeZone;
 use spalla_api::access::site_lists::{DOOR_COLUMNS, DOORS_MAX, HOLIDAYS_MAX, HolidayList, ReadDoorSheet, ReadHolidayList};
 use spalla_api::content::File;
@@ -44,12 +44,12 @@ async fn read_holiday_list(app: App, ReadHolidayList { query, body: File(bytes) 
             TimeZone::get(&crate::visits::building_view(&app.group.state().read(), &app.config.site, "").time_zone).unwrap_or(TimeZone::UTC)
         }
     };
-    let today = jiff::Timestamp::from_millisecond(app.group.time_of_day().now.millis()).unwrap_or_default().to_zoned(zone);
+    let today = jiff::Timestamp::from_millisecond(app.group.time_of_day().now.millis()).unwrap_or_default().to_zoned_datetime(zone);
     let read = tokio::task::spawn_blocking(move || holidays(bytes, &today)).await;
     Ok(Data { data: read.map_err(ApiError::internal)?? })
 }
 
-fn holidays(bytes: Bytes, today: &Zoned) -> Result<HolidayList, ApiError> {
+fn holidays(bytes: Bytes, today: &ZonedDateTime) -> Result<HolidayList, ApiError> {
     let of_calendar = read_holidays(&String::from_utf8_lossy(&bytes), today);
     let list = match of_calendar {
         Some(found) => {

@@ -87,9 +87,10 @@ async fn show(app: App, principal: Principal, ShowActivityReport { query }: Show
         (zone, sites.map(|site| site.to_string()).collect::<BTreeSet<_>>())
     };
     let zone = TimeZone::get(&time_zone).unwrap_or(TimeZone::UTC);
-    let today = jiff::Timestamp::from_millisecond(app.group.time_of_day().now.millis()).unwrap_or_default().to_zoned(zone.clone()).date();
+    let today =
+        jiff::Timestamp::from_millisecond(app.group.time_of_day().now.millis()).unwrap_or_default().to_zoned_datetime(zone.clone()).date();
     let (from, until) = period(query.from.as_deref(), query.until.as_deref(), today)?;
-    let start = |day: Date| Timestamp(day.to_zoned(zone.clone()).map_or(0, |start| start.timestamp().as_millisecond()));
+    let start = |day: Date| Timestamp(day.to_zoned_datetime(zone.clone()).map_or(0, |start| start.timestamp().as_millisecond()));
     let (end, early_end) = (start(until.saturating_add(1.day())).plus(LATE_MS), end_of_audit_trail(&app, &principal));
     let records = (start(from), early_end.map_or(end, |early| early.clamp(start(from), end)));
     let deleted_until = find_newest_deleted(&app, &sites).await?.filter(|at| *at >= start(from));

@@ -6,7 +6,7 @@ use super::zones::Zones;
 use crate::resource::{Holiday, HolidayRule, TimeOfDay};
 use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::TimeZone;
-use jiff::{SignedDuration, Timestamp, Zoned};
+use jiff::{SignedDuration, Timestamp, ZonedDateTime};
 use std::cell::Cell;
 use std::collections::BTreeMap;
 
@@ -29,11 +29,11 @@ pub struct CalendarHolidays {
 }
 
 /// `None`: the text is not a calendar. `today` has the zone for times in UTC.
-pub fn read_holidays(text: &str, today: &Zoned) -> Option<Result<CalendarHolidays, String>> {
+pub fn read_holidays(text: &str, today: &ZonedDateTime) -> Option<Result<CalendarHolidays, String>> {
     super::is_calendar(text).then(|| read(text, today))
 }
 
-fn read(text: &str, today: &Zoned) -> Result<CalendarHolidays, String> {
+fn read(text: &str, today: &ZonedDateTime) -> Result<CalendarHolidays, String> {
     if !super::is_complete(text) {
         return Err("the calendar is cut off; download or export it again".into());
     }
@@ -75,14 +75,14 @@ fn holidays_of<'c>(
     event: &'c Component<'c>,
     group: &[&Component],
     zones: &Zones,
-    today: &Zoned,
+    today: &ZonedDateTime,
     budget: &Cell<u32>,
 ) -> Result<Vec<Holiday>, String> {
     let first = Occurrence::read(event, zones)?;
     let mut dates = vec![first.clone()];
     if series::is_series(event) {
         let new_year = |years: i16| -> Result<Timestamp, String> {
-            let midnight = Date::new(today.year() + years, 1, 1).and_then(|day| day.to_zoned(today.time_zone().clone()));
+            let midnight = Date::new(today.year() + years, 1, 1).and_then(|day| day.to_zoned_datetime(today.time_zone().clone()));
             midnight.map(|midnight| midnight.timestamp()).map_err(|_| "the clock of the gateway is wrong".to_owned())
         };
         let expand = |years| series::expand(&first, group, zones, &(new_year(0)?..new_year(years)?), budget);
@@ -97,7 +97,7 @@ fn holidays_of<'c>(
 }
 
 /// The one holiday that has these dates, one in each year.
-fn as_yearly(dates: &[Occurrence], today: &Zoned) -> Option<Holiday> {
+fn as_yearly(dates: &[Occurrence], today: &ZonedDateTime) -> Option<Holiday> {
     let day = |date: &Occurrence| wall(&date.start, today.time_zone()).date();
     // The days around the turn of the year began in the last one.
     let dates: Vec<&Occurrence> = dates.iter().filter(|date| day(date).year() >= today.year()).collect();
@@ -142,7 +142,7 @@ fn as_holiday(date: &Occurrence, local: &TimeZone) -> Result<Holiday, String> {
 }
 
 /// A time with a zone of its own means that time on the wall of every building.
-fn wall(time: &Zoned, local: &TimeZone) -> DateTime {
+fn wall(time: &ZonedDateTime, local: &TimeZone) -> DateTime {
     if *time.time_zone() == TimeZone::UTC { local.to_datetime(time.timestamp()) } else { time.datetime() }
 }
 

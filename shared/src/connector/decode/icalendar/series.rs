@@ -5,7 +5,7 @@ use super::rule::Rule;
 use super::zones::{Zones, is_day};
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
-use jiff::{SignedDuration, Span, Timestamp, Zoned};
+use jiff::{SignedDuration, Span, Timestamp, ZonedDateTime};
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -18,8 +18,8 @@ const DATES_MAX: usize = 100;
 #[derive(Clone)]
 pub struct Occurrence<'c> {
     pub event: &'c Component<'c>,
-    pub start: Zoned,
-    pub end: Zoned,
+    pub start: ZonedDateTime,
+    pub end: ZonedDateTime,
     pub is_all_day: bool,
     /// The start according to the series, which stays when the date is moved.
     pub recurrence: Option<Timestamp>,
@@ -48,7 +48,7 @@ pub fn expand<'c>(
     if event.get("EXRULE").is_some() || event.all("RRULE").count() > 1 {
         return Err("a series with several rules is not supported".into());
     }
-    let on = |day: Date| day.to_datetime(series.start.time()).to_zoned(zone.clone()).map_err(|_| "one of its dates is not valid");
+    let on = |day: Date| day.to_datetime(series.start.time()).to_zoned_datetime(zone.clone()).map_err(|_| "one of its dates is not valid");
     let mut dates = vec![series.at(series.start.clone())];
     if let Some(line) = event.get("RRULE") {
         let rule = Rule::read(line.value, series.start.datetime())?;
@@ -99,7 +99,7 @@ impl<'c> Occurrence<'c> {
         self.end.timestamp() > window.start && self.recurrence.into_iter().chain([self.start.timestamp()]).any(|start| start < window.end)
     }
 
-    fn at(&self, start: Zoned) -> Self {
+    fn at(&self, start: ZonedDateTime) -> Self {
         // A whole day can have 23 or 25 hours.
         let end = if self.is_all_day {
             start.saturating_add(self.end.date() - self.start.date())
@@ -127,7 +127,7 @@ impl Exceptions {
     }
 }
 
-fn after(start: &Zoned, duration: &str) -> Result<Zoned, String> {
+fn after(start: &ZonedDateTime, duration: &str) -> Result<ZonedDateTime, String> {
     duration
         .trim()
         .parse::<Span>()

@@ -2,7 +2,7 @@
 
 use super::component::{Component, Line};
 use super::rule::Rule;
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 use jiff::civil::{Date, DateTime};
 use jiff::tz::TimeZone;
 use std::collections::BTreeMap;
@@ -22,7 +22,7 @@ impl Zones {
     }
 
     /// `text`: a value of `line`. `default`: its zone, if it has none.
-    pub fn time(&self, line: &Line, text: &str, default: &TimeZone) -> Result<Zoned, String> {
+    pub fn time(&self, line: &Line, text: &str, default: &TimeZone) -> Result<ZonedDateTime, String> {
         let zone = match line.parameter("TZID").filter(|_| !is_day(text)) {
             _ if text.trim().ends_with(['Z', 'z']) => TimeZone::UTC,
             Some(name) => {
@@ -30,7 +30,7 @@ impl Zones {
             }
             None => default.clone(),
         };
-        civil(text).and_then(|time| time.to_zoned(zone).ok()).ok_or_else(|| format!("its time `{text:.40}` is not valid"))
+        civil(text).and_then(|time| time.to_zoned_datetime(zone).ok()).ok_or_else(|| format!("its time `{text:.40}` is not valid"))
     }
 }
 

@@ -44,7 +44,8 @@ fn preview(app: &App, principal: &Principal, PreviewVisitList { query, body }: P
     import_row::restore_typed_times(&mut sheet);
     import_row::name_columns_of_kinds(&mut sheet, &kinds);
     let zone = TimeZone::get(&zone).unwrap_or(TimeZone::UTC);
-    let today = jiff::Timestamp::from_millisecond(app.group.time_of_day().now.millis()).unwrap_or_default().to_zoned(zone.clone()).date();
+    let today =
+        jiff::Timestamp::from_millisecond(app.group.time_of_day().now.millis()).unwrap_or_default().to_zoned_datetime(zone.clone()).date();
     let reader = MomentReader { zone, today: Some(today), month_first: query.month_first };
     let (missing, mut rows, mut earlier) = (import_row::missing_columns(&sheet), Vec::new(), Vec::new());
     let chosen = if missing.is_empty() { lists::chosen_rows(&sheet, query.read_marked) } else { None };
