@@ -30,7 +30,6 @@ mod failover;
 mod feeds;
 mod fields;
 mod fire;
-mod flood;
 mod flow_starts;
 mod flow_versions;
 mod fsync_failure;

@@ -125,7 +125,7 @@ const DEFECTS: [(&str, &[&str]); 29] = [
     ),
     (
         "heavy traffic from devices delays everything else that uses the router",
-        &["../tests/it/flood.rs a_message_flood_does_not_slow_down_commits"],
+        &["../tests/src/tools/flood.rs run"],
     ),
 ];
 

@@ -13,6 +13,7 @@ mod endurance;
 mod entries;
 mod failover;
 mod fleet;
+mod flood;
 mod freeze;
 mod idle;
 mod large;
@@ -47,6 +48,7 @@ enum Tool {
     FirePlan(emergency::Args),
     Failover(failover::Args),
     Fleet(fleet::Args),
+    Flood(flood::Args),
     Freeze(freeze::Args),
     Idle(idle::Args),
     Large(large::Args),
@@ -81,6 +83,7 @@ pub fn run() -> Option<ExitCode> {
         Tool::FirePlan(args) => block_on_one_thread(emergency::run(args, report)),
         Tool::Failover(args) => block_on(failover::run(args, report)),
         Tool::Fleet(args) => block_on(fleet::run(args, report)),
+        Tool::Flood(args) => block_on(flood::run(args, report)),
         Tool::Freeze(args) => return Some(freeze::run(args)),
         Tool::Idle(args) => block_on_one_thread(idle::run(args, report)),
         Tool::Large(args) => block_on(large::run(args, report)),

@@ -1,9 +1,11 @@
 //! Devices that publish as fast as possible at one gateway, and the effect on the commit latency of the mesh.
 
-use crate::{NOTE_FLOW, PROGRAM, SITES};
+use super::program::Program;
+use super::report::Report;
+use crate::mesh::config_folder;
+use crate::{Login, Mesh, Node};
 use serde_json::json;
 use spalla_shared::topic::DeviceTopic;
-use spalla_tests::{Login, Mesh, Node, mesh::config_folder};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -19,15 +21,21 @@ const ROUNDS: usize = 5;
 /// The flood may at most double the commit latency.
 const RATIO_MAX: f64 = 2.0;
 
-/// Floods the leader and writes at another gateway, so that the result reflects the mesh and not the API of a gateway that is short of
-/// CPU.
-///
-/// Requires an otherwise idle machine and a release build:
-/// `cargo test --profile dist -p spalla-tests --test it flood -- --ignored --nocapture`
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "a measurement that needs an idle machine; see the comment"]
-async fn a_message_flood_does_not_slow_down_commits() {
-    let mesh = Mesh::start(PROGRAM, &SITES).await;
+const NOTE_FLOW: &str = "
+document: { dsl: '1.0.3', namespace: it, name: note, version: '1.0.0' }
+do: [ { note: { call: audit.note, with: { subject: '${ .about }', text: noted } } } ]
+";
+
+/// Measures commits while devices flood the leader with messages.
+#[derive(clap::Args)]
+pub struct Args {
+    #[command(flatten)]
+    program: Program,
+}
+
+/// Writes at another gateway than the flooded one, so that the result reflects the mesh and not the API of a gateway that is short of CPU.
+pub async fn run(args: Args, report: &mut Report) {
+    let mesh = Mesh::start(&args.program.path(), &["hq", "plant", "depot"]).await;
     let leader = mesh.leader().await;
     let (flooded, other) = (&mesh.nodes[leader], &mesh.nodes[(leader + 1) % 3]);
     let profile = std::fs::read_to_string(config_folder().join("profiles/temperature-sensor.yaml")).expect("a profile");
@@ -36,7 +44,6 @@ async fn a_message_flood_does_not_slow_down_commits() {
     }
     let sensor = mesh.add_device(leader, "sensor", "temperature-sensor").await;
     mesh.wait_converged().await;
-    let mut ratios = Vec::new();
     for round in 0..ROUNDS {
         let baseline = median_commit_time(other, &format!("baseline-{round}")).await;
         let flood = Flood::start(&sensor).await;
@@ -46,16 +53,18 @@ async fn a_message_flood_does_not_slow_down_commits() {
         let per_second = received as f64 / before.0.elapsed().as_secs_f64();
         flood.stop().await;
         let ratio = flooded_time.as_secs_f64() / baseline.as_secs_f64();
-        println!(
-            "round {round}: a commit takes {baseline:?} without and {flooded_time:?} with a flood of {per_second:.0} messages/s: {ratio:.2}x"
-        );
-        assert!(received > 1000, "the flood was not effective: the gateway received only {received} messages");
-        ratios.push(ratio);
+        report.print(json!({
+            "round": round,
+            "commit_us": baseline.as_micros(),
+            "flooded_commit_us": flooded_time.as_micros(),
+            "messages_per_s": per_second.round(),
+        }));
+        report.require(received > 1000, &format!("the flood was not effective: the gateway received only {received} messages"));
         if ratio <= RATIO_MAX {
             return;
         }
     }
-    panic!("commits are too slow during a flood; ratios of all rounds: {ratios:?}");
+    report.require(false, &format!("in all rounds, a commit took more than {RATIO_MAX} times as long during the flood"));
 }
 
 /// The median time from the request to its response.
