@@ -33,7 +33,7 @@ pub mod verb;
 pub mod visit_step;
 pub mod webhook;
 
-pub use calendar::{public_holidays, time, time_zone};
+pub use calendar::{cron, public_holidays, time, time_zone};
 pub use encoding::{envelope, small_map};
 pub use protocol::{cloud_messages, error_code, freshness, health};
-pub use text::{csv_text, diff, json_pointer, moment, outside_text, search_text, suggest, unicode, uri_template, yaml};
+pub use text::{csv_text, diff, json_pointer, moment, outside_text, search_text, suggest, text_file, unicode, uri_template, yaml};

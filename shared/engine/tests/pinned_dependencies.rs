@@ -1,8 +1,9 @@
 //! Behaviour of other crates, and of the standard library, that `apply` relies on: replicas with different builds must agree on it.
 //!
-//! These crates are pinned to exact versions in `Cargo.toml`. If this test fails after an update, the update changes the meaning of logs:
-//! either keep the old version, or guard the difference by a new semantics version (`shared/src/semantics.rs`).
-//! `GOLDEN=write cargo test -p spalla-engine --test pinned_dependencies` writes the file anew.
+//! If this test fails after an update, the update changes the meaning of logs. Keep the old result in our own code, as
+//! `shared/src/calendar/cron.rs` does, or guard the difference by a new semantics version (`shared/src/semantics.rs`).
+//! Before an update, add a case for each change that the library's changelog names:
+//! `GOLDEN=write cargo test -p spalla-engine --test pinned_dependencies` records it with the old version.
 
 use sha2::{Digest, Sha256};
 use spalla_engine::flows::cron::next_of_cron;
@@ -24,6 +25,7 @@ fn behaviour_that_apply_relies_on_is_unchanged() {
     uri_templates(&mut text);
     pattern_sizes(&mut text);
     names(&mut text);
+    unusual_spellings(&mut text);
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/pinned_dependencies.txt");
     if std::env::var("GOLDEN").as_deref() == Ok("write") {
         std::fs::write(path, &text).unwrap();
@@ -35,10 +37,71 @@ fn behaviour_that_apply_relies_on_is_unchanged() {
     assert_eq!(text.lines().count(), expected.lines().count());
 }
 
+/// What later releases of croner, jiff and iri-string read differently.
+fn unusual_spellings(out: &mut String) {
+    next_starts(
+        out,
+        &[
+            "0 0 * * SUN-SUN",
+            "0 0 * * jan",
+            "mon * * * *",
+            "0 0 * JANFEB *",
+            "0 0 * * */FRI",
+            "0 0 5, * *",
+            "0 0 , * 3",
+            "0 0 * * 1,L",
+            "0 0 15 * L",
+            "0 0 * * 5#2L",
+            "0 0 15W5 * *",
+            "0 0 L,LW 5 *",
+            "0 0 13 * +FRI",
+            "0 0 0 1 1 * */2",
+            "0 0 ? * SAT-SUN",
+            "@midnight",
+            "*,5 * * * *",
+            "0 0 * * 5-6L",
+        ],
+    );
+    for text in [
+        "2026-12-17T19:00:00+00:00:00.5",
+        "2026-12-17T19:00:00-00:00:01.4",
+        "2026-12-17T19:00+01[Europe/Berlin]",
+        "2026-12-17T19:00:00",
+        "9999-12-30T22:00:00.5Z",
+    ] {
+        writeln!(out, "time {text}: {:?}", Timestamp::parse_rfc3339(text).map(Timestamp::to_rfc3339)).unwrap();
+    }
+    for millis in [253_402_207_200_000, 253_402_207_200_001, -377_705_023_201_000, -377_705_023_201_001] {
+        writeln!(out, "milliseconds {millis}: {}", Timestamp(millis)).unwrap();
+    }
+    for text in ["PT1.0015S", "PT1,5H", "P7304484D", "P7304485D"] {
+        writeln!(out, "duration {text}: {:?}", parse_duration_ms(text)).unwrap();
+    }
+    let input = Value::object([("a", Value::from("é /?"))]);
+    for template in ["/{a:01}", "/{a:99999}", "/{?x..y,z.}", "/{a:100000}", "/{..a}", "/ {a}", "/%4{a}", "/{=a}"] {
+        writeln!(out, "URI template {template}: {:?}", uri_template::expand(template, &input)).unwrap();
+    }
+}
+
 fn cron(out: &mut String) {
-    for cron in
-        ["0 7 * * 1", "*/5 * * * *", "0 0 29 2 *", "15 10 L * *", "0 9 * * 1#2", "30 6 1,15 * 5", "59 23 31 12 *", "@daily", "0 0 12 * * *"]
-    {
+    next_starts(
+        out,
+        &[
+            "0 7 * * 1",
+            "*/5 * * * *",
+            "0 0 29 2 *",
+            "15 10 L * *",
+            "0 9 * * 1#2",
+            "30 6 1,15 * 5",
+            "59 23 31 12 *",
+            "@daily",
+            "0 0 12 * * *",
+        ],
+    );
+}
+
+fn next_starts(out: &mut String, expressions: &[&str]) {
+    for cron in expressions {
         for start in ["2026-02-27T23:59:59.999Z", "2027-12-31T23:59:00Z"] {
             let next = next_of_cron(cron, &TimeZoneRules::default(), Timestamp::parse_rfc3339(start).unwrap()).map(Timestamp::to_rfc3339);
             writeln!(out, "cron `{cron}` after {start}: {}", next.unwrap_or_else(|| "never".into())).unwrap();

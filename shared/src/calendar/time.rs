@@ -8,6 +8,9 @@ pub const HOUR_MS: u64 = 60 * MINUTE_MS;
 /// 24 hours. In a time zone, a day on which the clocks change is shorter or longer.
 pub const DAY_MS: u64 = 24 * HOUR_MS;
 
+/// The last instant that is written as a date. Replicas must agree on it, and jiff has moved its own limit.
+const LAST_DATE_MS: i64 = 253_402_207_200_000;
+
 /// The same lengths, for arithmetic on instants and wall times.
 pub mod signed {
     pub const MINUTE_MS: i64 = super::MINUTE_MS.cast_signed();
@@ -34,16 +37,19 @@ impl Timestamp {
     pub fn since(self, earlier: Self) -> u64 {
         u64::try_from(self.0.saturating_sub(earlier.0)).unwrap_or(0)
     }
-    /// RFC 3339 with milliseconds, `2026-11-23T09:00:00.000Z`; the plain number if it is outside jiff's range.
+    /// RFC 3339 with milliseconds, `2026-11-23T09:00:00.000Z`; the plain number if it is outside the years -9999 to 9999.
     pub fn to_rfc3339(self) -> String {
         match jiff::Timestamp::from_millisecond(self.0) {
-            Ok(at) => format!("{at:.3}"),
-            Err(_) => self.0.to_string(),
+            Ok(at) if self.0 <= LAST_DATE_MS => format!("{at:.3}"),
+            _ => self.0.to_string(),
         }
     }
     /// Parses RFC 3339 with any offset.
     pub fn parse_rfc3339(text: &str) -> Option<Self> {
-        text.parse::<jiff::Timestamp>().ok().map(|at| Self(at.as_millisecond()))
+        // By its pieces, so that the fraction of a second in an offset is rounded, as it is in every log.
+        let pieces = jiff::fmt::temporal::Pieces::parse(text).ok()?;
+        let local = pieces.date().to_datetime(pieces.time()?);
+        pieces.to_numeric_offset()?.to_timestamp(local).ok().map(|at| Self(at.as_millisecond()))
     }
 }
 

@@ -2,7 +2,6 @@
 //! can repeat a large value.
 
 use crate::value::Value;
-use iri_string::template::UriTemplateStr;
 use std::sync::Arc;
 
 /// Length of a template and of the expanded URI, bytes.
@@ -17,8 +16,7 @@ pub fn expand(template: &str, input: &Value) -> Result<String, String> {
         return if template.len() <= URI_LEN_MAX { Ok(template.to_owned()) } else { Err(too_long()) };
     }
     let shown: String = template.chars().take(200).collect();
-    // The library accepts only ASCII, and panics for `%€`.
-    if !template.is_ascii() || UriTemplateStr::new(template).is_err() {
+    if !is_template(template) {
         return Err(format!("`{shown}` is not a valid URI template: check that all braces are closed"));
     }
     for name in required_variables(template) {
@@ -40,6 +38,39 @@ pub fn expand(template: &str, input: &Value) -> Result<String, String> {
         ));
     }
     Ok(uri.0)
+}
+
+/// The grammar of RFC 6570, section 2, for ASCII. Deployed flows may rely on two liberties: dots anywhere after the first character of a
+/// name, and any length with up to five digits.
+fn is_template(template: &str) -> bool {
+    let is_literal = |text: &str| consists_of(text, |byte| byte.is_ascii_graphic() && !b"\"<>\\^`{|}".contains(&byte));
+    template.split_inclusive('}').all(|part| match part.split_once('{') {
+        None => is_literal(part),
+        Some((literal, rest)) => {
+            let variables = rest.strip_suffix('}').map(|expression| Operator::split(expression).1);
+            is_literal(literal) && variables.is_some_and(|variables| variables.split(',').all(is_variable))
+        }
+    })
+}
+
+fn is_variable(variable: &str) -> bool {
+    let (name, length) = variable.split_once(':').unwrap_or((variable.strip_suffix('*').unwrap_or(variable), "1"));
+    let is_length = (1..=5).contains(&length.len()) && length.bytes().all(|byte| byte.is_ascii_digit());
+    is_length
+        && !name.is_empty()
+        && !name.starts_with('.')
+        && consists_of(name, |byte| byte.is_ascii_alphanumeric() || b"_.".contains(&byte))
+}
+
+/// Whether `text` has only triplets such as `%41`, and bytes that are allowed.
+fn consists_of(text: &str, is_allowed: impl Fn(u8) -> bool) -> bool {
+    let bytes = text.as_bytes();
+    bytes.iter().enumerate().all(|(at, byte)| if *byte == b'%' { is_triplet(bytes, at) } else { is_allowed(*byte) })
+}
+
+/// Whether two hexadecimal digits follow the `%` at `at`.
+fn is_triplet(bytes: &[u8], at: usize) -> bool {
+    bytes.get(at + 1..at + 3).is_some_and(|digits| digits.iter().all(u8::is_ascii_hexdigit))
 }
 
 /// Whether a segment of the path is `.` or `..`. HTTP clients resolve these, also if the dots are encoded or a backslash separates them.
@@ -102,8 +133,7 @@ impl Operator {
     }
 }
 
-/// The expanded URI. iri-string only checks templates: its version 0.7.14 panics, or
-/// gives wrong results, for text beyond ASCII and for lengths such as `{+name:3}`.
+/// The expanded URI.
 struct Bounded(String);
 
 impl Bounded {
@@ -118,10 +148,9 @@ impl Bounded {
     fn encode(&mut self, text: &str, keep: Keep) -> Result<(), String> {
         let bytes = text.as_bytes();
         for (at, byte) in bytes.iter().enumerate() {
-            let is_triplet = || matches!(bytes.get(at + 1..at + 3), Some(digits) if digits.iter().all(u8::is_ascii_hexdigit));
             let is_kept = match byte {
                 b'-' | b'.' | b'_' | b'~' => true,
-                b'%' => matches!(keep, Keep::Reserved) && is_triplet(),
+                b'%' => matches!(keep, Keep::Reserved) && is_triplet(bytes, at),
                 _ => byte.is_ascii_alphanumeric() || (matches!(keep, Keep::Reserved) && b":/?#[]@!$&'()*+,;=".contains(byte)),
             };
             if is_kept { self.push(char::from(*byte).encode_utf8(&mut [0; 4]))? } else { self.push(&format!("%{byte:02X}"))? }
@@ -219,6 +248,7 @@ fn prefix(text: &str, length: Option<usize>, keep: Keep) -> &str {
 mod tests {
     use super::*;
     use iri_string::spec::UriSpec;
+    use iri_string::template::UriTemplateStr;
     use iri_string::template::context::{AssocVisitor, Context, ListVisitor, Visitor};
 
     fn input() -> Value {

@@ -11,7 +11,7 @@ const HOURS_PER_DAY: usize = 24;
 /// When clocks change, each local time occurs once: a skipped time at the end of the gap, a repeated time the first time. Only a schedule
 /// for every hour of the day also runs in the repeated hour, because it would pause for an hour otherwise.
 pub fn next_of_cron(text: &str, rules: &TimeZoneRules, now: Timestamp) -> Option<Timestamp> {
-    let cron: Cron = text.parse().ok()?;
+    let cron = spalla_shared::cron::parse(text).ok()?;
     if cron.pattern.hours.values().len() == HOURS_PER_DAY {
         return next_in_any_hour(&cron, rules, now);
     }

@@ -1,8 +1,9 @@
 //! Compiles the top level of a flow document: its identity, its schedule and the `spalla/…` keys of its metadata.
 
 use super::super::diagnostic::Diagnostic;
+use super::super::dsl::Dsl;
 use super::super::input_kinds;
-use super::super::plan::{FlowKey, Plan, Schedule, Scope};
+use super::super::plan::{FlowKey, ListenRead, Plan, Schedule, Scope};
 use super::super::settings::SettingKind;
 use super::door_tasks::{find_button_role, find_default_permission};
 use super::events::Consumer;
@@ -13,12 +14,11 @@ use super::{Compiler, hash};
 use crate::flow::button::ButtonRole;
 use crate::flow::effects::{self, Effects};
 use crate::json_pointer::join;
-use crate::semantics::{BASELINE, SETTINGS, newest_feature};
+use crate::semantics::{BASELINE, OPEN_WORKFLOW, SETTINGS, newest_feature};
 use crate::suggest;
 use crate::topic::is_level;
 use crate::value::{Object, Value};
 use crate::verb::Verb;
-use std::str::FromStr;
 use std::sync::Arc;
 
 /// Default of `spalla/event-ttl`.
@@ -73,6 +73,7 @@ impl Compiler {
         let timeout = self.timeout(fields, "");
         self.warn_about_unused_definitions();
         let schedule = fields.get("schedule").and_then(|schedule| self.schedule(schedule));
+        let schedule_read = fields.get("schedule").map_or(ListenRead::Envelope, |schedule| self.schedule_read(schedule));
         let metadata = document.get("metadata").and_then(Value::as_object).cloned().unwrap_or_default();
         let at = |key| join("/document/metadata", key);
         let scope = self.scope_of(&metadata, &at("spalla/scope"));
@@ -95,6 +96,7 @@ impl Compiler {
             title,
             hash: hash(value),
             semantics: self.semantics.max(newest_feature("flow", "", value)).max(if self.uses_settings { SETTINGS } else { BASELINE }),
+            dsl: self.dsl,
             scope,
             sites,
             time_zone,
@@ -114,6 +116,7 @@ impl Compiler {
             output,
             timeout,
             schedule,
+            schedule_read,
             secrets: std::mem::take(&mut self.definitions.secrets),
             tasks: tasks?,
             root,
@@ -141,8 +144,14 @@ impl Compiler {
         if let Some(dsl) = dsl.as_ref().filter(|dsl| PRERELEASES.contains(&&***dsl)) {
             let message = format!("`{dsl}` is a prerelease of the DSL; the flow is checked as 1.0.0");
             self.diagnostics.push(Diagnostic::warning("prerelease-dsl", "/document/dsl", message).suggest("write `dsl: '1.0.0'`"));
-        } else if let Some(dsl) = dsl.filter(|dsl| !["1.0.0", "1.0.1", "1.0.2", "1.0.3"].contains(&&**dsl)) {
-            self.error("unsupported", "/document/dsl", format!("unsupported DSL version `{dsl}`"), "write `dsl: '1.0.3'`");
+        } else if let Some(dsl) = dsl {
+            match Dsl::parse(&dsl) {
+                Some(known) => self.dsl = known,
+                None => {
+                    let message = format!("unsupported version `{dsl}` of the Open Workflow Specification");
+                    self.error("unsupported", "/document/dsl", message, "write `dsl: '1.1.0'`, or a version from 1.0.0 to 1.0.4");
+                }
+            }
         }
         for (key, text) in [("namespace", &namespace), ("name", &name)] {
             if let Some(text) = text.as_ref().filter(|text| !is_label(text)) {
@@ -284,8 +293,8 @@ impl Compiler {
     }
 
     fn schedule(&mut self, value: &Value) -> Option<Schedule> {
-        let fields = self.object(value, "/schedule", "`schedule`", &["on", "cron", "every", "after"])?;
-        let mut all = fields.iter();
+        let fields = self.object(value, "/schedule", "`schedule`", &["on", "cron", "every", "after", "read"])?;
+        let mut all = fields.iter().filter(|(key, _)| &***key != "read");
         let (Some((kind, value)), None) = (all.next(), all.next()) else {
             self.error_on_key("bad-value", "/schedule", "`schedule` must contain exactly one of `on`, `cron`, `every`, `after`", "");
             return None;
@@ -307,6 +316,25 @@ impl Compiler {
         }
     }
 
+    /// Without `read`, the flow gets whole events. The reference of the specification names `data` as the default, but its examples
+    /// read `$workflow.input[0].data`, as all flows of earlier versions do.
+    fn schedule_read(&mut self, schedule: &Value) -> ListenRead {
+        let has_events = schedule.get("on").is_some();
+        let Some(read) = schedule.get("read") else {
+            if has_events && self.dsl >= Dsl::V1_0_4 {
+                let message = "without `read`, the input has whole events; other runtimes may pass only their data";
+                let warning = Diagnostic::warning("unstated-read", "/schedule", message).on_key();
+                self.diagnostics.push(warning.suggest("add `read: envelope`, or `read: data`"));
+            }
+            return ListenRead::Envelope;
+        };
+        self.semantics = self.semantics.max(OPEN_WORKFLOW);
+        if !has_events {
+            self.error_on_key("bad-value", "/schedule/read", "`read` can be used with `on` only", "remove `read`");
+        }
+        self.event_part(read, "/schedule/read")
+    }
+
     /// The name of the setting with the times. Any other expression could give a schedule that never starts, with no one to tell.
     fn daily(&mut self, value: &Value, pointer: &str) -> Option<Arc<str>> {
         let expression = self.expression(value, pointer)?;
@@ -321,7 +349,7 @@ impl Compiler {
 
     fn cron(&mut self, value: &Value, pointer: &str) -> Option<Arc<str>> {
         let text = self.text(value, pointer, "`cron`")?;
-        if let Err(error) = croner::Cron::from_str(&text) {
+        if let Err(error) = crate::cron::parse(&text) {
             self.error(
                 "bad-value",
                 pointer,
