@@ -1,5 +1,6 @@
-// A camera made of the recorded responses in the npm package onvif. They name addresses of real networks, which are replaced by another
-// loopback address. The check of the login, the id of the subscription, and the notifications on request are our own.
+// A camera made of the recorded responses in the npm package onvif 0.6.2; its latest release no longer ships them. They name addresses of
+// real networks, which are replaced by another loopback address. The check of the login, the id of the subscription, and the notifications
+// on request are our own.
 //
 // usage: onvif_camera.mjs PORT PASSWORD
 // input: `forget` (the subscription), `garble` (the next response), or `TOPIC OPERATION NAME VALUE`
