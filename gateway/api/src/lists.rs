@@ -101,7 +101,7 @@ impl fmt::Display for ListRemark {
         let what = match self.kind {
             ListRemarkKind::IgnoredColumns => "ignored columns",
             ListRemarkKind::IgnoredSheets => "ignored sheets",
-            ListRemarkKind::Encoding => "the encoding was guessed; if this word is wrong, use --encoding, or save the list as CSV UTF-8",
+            ListRemarkKind::Encoding => "the encoding was guessed; if a word is wrong, use --encoding, or save the list as CSV UTF-8",
             ListRemarkKind::UnknownRoles => "roles that are not declared, and only receive work items and messages",
             ListRemarkKind::MarkedRows => "rows that are hidden or struck through",
             ListRemarkKind::OtherNames => "people who get another name; if one is a successor, delete the earlier person first",

@@ -5,12 +5,13 @@ use spalla_api::ApiError;
 use spalla_api::lists::{ListRemark, ListRemarkKind, Sheet, SheetColumn, SheetRow};
 use spalla_api::search_text::folded;
 use spalla_shared::field::{Field, FieldType};
+use spalla_shared::text_file::EncodingGuess;
 use spalla_systems::workbook::{Grid, GridRow, ListColumn, ListOptions, read_grid};
 
 /// Blocks while it reads. The error continues "cannot read the list: ".
 pub fn read(bytes: Bytes, columns: &[ListColumn], options: ListOptions) -> Result<Sheet, String> {
     let Grid { headings, rows, encoding, ignored_sheets, marked_rows, unclear_rows } = read_grid(bytes, columns, options)?;
-    let encoding = ListRemark::of(ListRemarkKind::Encoding, encoding.map(|guess| format!("{} ({})", guess.example, guess.name)));
+    let encoding = encoding_remark(encoding);
     let name_at = headings.iter().position(|(_, field)| matches!(field, Some("id" | "name" | "last_name"))).unwrap_or(0);
     let who = |row: &GridRow| format!("{} ({:.80})", row.number, row.cells.get(name_at).map_or("", String::as_str));
     let marked = ListRemark::of(ListRemarkKind::MarkedRows, rows.iter().filter(|row| marked_rows.contains(&row.number)).map(who));
@@ -32,6 +33,10 @@ pub fn read(bytes: Bytes, columns: &[ListColumn], options: ListOptions) -> Resul
         remarks: [encoding, others, marked, unclear].into_iter().flatten().collect(),
         other_sheets: ignored_sheets,
     })
+}
+
+pub(crate) fn encoding_remark(guess: Option<EncodingGuess>) -> Option<ListRemark> {
+    ListRemark::of(ListRemarkKind::Encoding, guess.map(|guess| format!("{} ({})", guess.example, guess.name)))
 }
 
 /// As [`read`], for an upload of at most `rows_max` rows with `text_len_max` bytes in their cells.

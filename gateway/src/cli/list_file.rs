@@ -16,7 +16,7 @@ pub struct ListFile {
     /// The sheet of a workbook. Default: the first one with known headings.
     #[arg(long)]
     pub sheet: Option<String>,
-    /// For a file that is not Unicode: windows-1250, macintosh, cp850, shift_jis and others. Default: it is guessed.
+    /// For a file that is not Unicode: windows-1250, macintosh, shift_jis and others. Default: it is guessed.
     #[arg(long)]
     pub encoding: Option<String>,
 }

@@ -491,13 +491,11 @@ fn parse_content(bytes: &[u8], content_type: &str) -> Result<Value, Problem> {
     if bytes.is_empty() {
         return Ok(Value::Null);
     }
-    let text = std::str::from_utf8(bytes);
-    match text {
-        // Some servers begin with a byte order mark.
-        Ok(text) if content_type.contains("json") => Value::from_json(text.trim_start_matches('\u{feff}')).map_err(|error| {
+    match spalla_shared::text_file::decode_unicode(bytes) {
+        Ok(text) if content_type.contains("json") => Value::from_json(&text).map_err(|error| {
             Problem::standard("communication", 502, format!("the response is declared as JSON but cannot be parsed: {error}"))
         }),
-        Ok(text) => Ok(Value::from(text)),
+        Ok(text) => Ok(Value::from(text.as_str())),
         Err(_) => Ok(Value::from(BASE64.encode(bytes))),
     }
 }

@@ -135,7 +135,7 @@ impl SecretFolder {
         if length > len_max {
             return Err(unreadable());
         }
-        tokio::fs::read_to_string(&path).await.map_err(|_| unreadable())
+        tokio::fs::read(&path).await.and_then(|bytes| spalla_shared::text_file::decode_unicode(&bytes)).map_err(|_| unreadable())
     }
 
     /// The secrets that a flow uses, each with the error that a call would have, as far as it is known before the flow runs.

@@ -7,6 +7,7 @@ pub mod moment;
 pub mod outside_text;
 pub mod search_text;
 pub mod suggest;
+pub mod text_file;
 pub mod unicode;
 pub mod uri_template;
 pub mod yaml;

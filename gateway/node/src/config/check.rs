@@ -329,7 +329,7 @@ impl Problems {
                 );
             }
         }
-        match std::fs::read_to_string(&config.api.token_file) {
+        match spalla_shared::text_file::read(&config.api.token_file) {
             Ok(token) if token.trim().len() < TOKEN_LEN_MIN => {
                 self.report("api.token_file", "the token is too short", format!("use at least {TOKEN_LEN_MIN} random characters"));
             }

@@ -56,8 +56,8 @@ impl Config {
     pub fn read(path: &Path, variables: impl IntoIterator<Item = (String, String)>) -> Result<Self, LoadError> {
         // Absolute, so that the paths do not depend on the working directory, and an error shows where the file was expected.
         let file = std::path::absolute(path).unwrap_or_else(|_| path.into());
-        let text =
-            std::fs::read_to_string(&file).map_err(|error| LoadError::Unreadable { path: file.clone(), detail: error.to_string() })?;
+        let text = spalla_shared::text_file::read(&file)
+            .map_err(|error| LoadError::Unreadable { path: file.clone(), detail: error.to_string() })?;
 
         let mut figment = Figment::from(CurrentKeys(Toml::string(&text)));
         for (name, value) in variables {

@@ -24,7 +24,7 @@ impl Problems {
             self.report("single_sign_on.issuer", message, "use the `issuer` that the provider shows in its discovery document");
         }
         if let Some(file) = &settings.client_secret_file {
-            match std::fs::read_to_string(file) {
+            match spalla_shared::text_file::read(file) {
                 Ok(text) if !text.trim().is_empty() => self.check_permissions("single_sign_on.client_secret_file", file),
                 Ok(_) => self.report("single_sign_on.client_secret_file", "the file is empty", "write the client secret into it"),
                 Err(error) => {

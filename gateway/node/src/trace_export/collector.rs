@@ -44,7 +44,7 @@ impl Collector {
 }
 
 fn client(traces: &Traces) -> Result<reqwest::Client> {
-    let read = |file: &std::path::Path| std::fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()));
+    let read = |file: &std::path::Path| spalla_shared::text_file::read(file).with_context(|| format!("cannot read {}", file.display()));
     let mut builder = reqwest::Client::builder().timeout(REQUEST_TIMEOUT);
     if let Some(file) = &traces.headers_file {
         let headers = parse_headers(&read(file)?).with_context(|| file.display().to_string())?;
@@ -65,7 +65,7 @@ fn parse_headers(text: &str) -> Result<HeaderMap> {
         let (name, value) = line.split_once(':')?;
         Some((name.trim().parse::<HeaderName>().ok()?, value.trim().parse::<HeaderValue>().ok()?))
     };
-    let lines = (1..).zip(text.trim_start_matches('\u{feff}').lines()).filter(|(_, line)| !line.trim().is_empty());
+    let lines = (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty());
     lines.map(|(number, line)| parse(line).with_context(|| format!("line {number} is no header; write `Name: value`"))).collect()
 }
 
@@ -81,7 +81,7 @@ mod tests {
 
     #[test]
     fn headers_are_read_as_editors_save_them() {
-        let headers = parse_headers("\u{feff}Authorization: Basic a:b==\r\n\r\nX-Team:7 \r\n").unwrap();
+        let headers = parse_headers("Authorization: Basic a:b==\r\n\r\nX-Team:7 \r\n").unwrap();
         assert_eq!(headers["authorization"], "Basic a:b==");
         assert_eq!(headers["x-team"], "7");
         assert_eq!(parse_headers("a: b\nkey=s3cret").unwrap_err().to_string(), "line 2 is no header; write `Name: value`");

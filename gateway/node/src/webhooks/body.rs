@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use futures::FutureExt;
+use spalla_shared::text_file::decode_unicode;
 use spalla_shared::value::Value;
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -23,11 +24,11 @@ pub fn parse(content_type: &str, body: &[u8]) -> Result<Value, String> {
         let fields = text_fields(content_type, body).now_or_never().unwrap_or_else(|| Err("it is incomplete".into()));
         return fields.map_err(|error| format!("the body is not a valid multipart form: {error}"));
     }
-    let text = text(body).ok_or("the body is neither JSON nor text")?;
-    match Value::from_json(text) {
+    let text = decode_unicode(body).map_err(|_| "the body is neither JSON nor text")?;
+    match Value::from_json(&text) {
         Ok(value) => Ok(value),
         Err(error) if content_type.contains("json") => Err(format!("the body is not valid JSON: {error}")),
-        Err(_) => Ok(Value::from(text)),
+        Err(_) => Ok(Value::from(text.as_str())),
     }
 }
 
@@ -52,15 +53,11 @@ async fn text_fields(content_type: &str, body: &[u8]) -> Result<Value, Box<dyn s
         let is_data = |name: &str| name.ends_with("xml") || name.ends_with("json");
         let is_text = field.file_name().is_none_or(is_data) || field.content_type().is_some_and(|kind| is_data(kind.essence_str()));
         let name = field.name().map_or_else(|| field.index().to_string(), str::to_owned);
-        if is_text && let Some(text) = text(&field.bytes().await?) {
-            fields.push((name, Value::from(text)));
+        if is_text && let Ok(text) = decode_unicode(&field.bytes().await?) {
+            fields.push((name, Value::from(text.as_str())));
         }
     }
     Ok(Value::object(fields))
-}
-
-fn text(bytes: &[u8]) -> Option<&str> {
-    Some(std::str::from_utf8(bytes).ok()?.trim_start_matches('\u{feff}'))
 }
 
 fn has_type(content_type: &str, expected: &str) -> bool {

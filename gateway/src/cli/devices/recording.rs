@@ -2,14 +2,15 @@
 
 use crate::cli::client::Client;
 use crate::cli::error::usage_error;
+use crate::cli::input;
 use crate::cli::output::{self, outln};
 use crate::cli::systems::connector;
-use crate::cli::{input, text_file};
 use anyhow::{Context, Result};
 use serde_json::json;
 use spalla_api::systems::recordings::{MakeRecording, Recording, RecordingOrder, SECONDS_MAX};
 use spalla_node::recording::{read_connection, read_device};
 use spalla_shared::resource::Resource;
+use spalla_shared::text_file;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;

@@ -1,44 +1,96 @@
-//! Lists as text: CSV with any usual separator, copied cells, or JSON. CSV libraries accept a quotation mark that is never closed, and then
-//! put all following people into one cell; this reader refuses it.
+//! Lists as text: CSV with any usual separator, copied cells, or JSON.
 
 use super::table::{HEADER_ROW_MAX, Table};
 use super::{COLUMNS_MAX, ROWS_MAX, cell};
 use calamine::Data;
+use csv::{Reader, ReaderBuilder, StringRecord};
 use spalla_shared::csv_text::unguarded;
 use spalla_shared::value::Value;
+use std::io::{Read, Take};
 
 /// Of two that fit equally well, the later one is taken.
-const SEPARATORS: [char; 4] = ['|', ',', ';', '\t'];
+const SEPARATORS: [u8; 4] = *b"|,;\t";
+const LINE_ENDS: [char; 2] = ['\r', '\n'];
 /// Longer cells are not compared with headings: with the wrong separator, a whole row is one cell.
 const HEADING_LEN_MAX: usize = 4096;
+/// Bytes. A row of empty cells needs many times its length in memory.
+const ROW_LEN_MAX: u64 = 1024 * 1024;
 
 /// The separator that gives the most headings, else the most cells in a row.
-pub(super) fn separator(text: &str, is_heading: impl Fn(&str) -> bool) -> char {
-    let rank = |separator: &char| {
-        let rows = Rows { rest: text, separator: *separator }.take(HEADER_ROW_MAX).map_while(Result::ok);
-        rows.map(|cells| (cells.iter().filter(|(_, cell)| cell.len() <= HEADING_LEN_MAX && is_heading(cell)).count(), cells.len())).max()
+pub(super) fn separator(text: &str, is_heading: impl Fn(&str) -> bool) -> u8 {
+    let count_headings =
+        |cells: &StringRecord| cells.iter().take(COLUMNS_MAX).filter(|cell| cell.len() <= HEADING_LEN_MAX && is_heading(cell)).count();
+    let rank = |separator: &u8| {
+        let rows = reader(text, *separator).into_records().take(HEADER_ROW_MAX).map_while(Result::ok);
+        rows.map(|cells| (count_headings(&cells), cells.len())).max()
     };
-    SEPARATORS.into_iter().max_by_key(rank).unwrap_or(',')
+    SEPARATORS.into_iter().max_by_key(rank).unwrap_or(b',')
 }
 
 /// Empty lines count as rows, and empty cells at the end of a row are kept.
-pub(super) fn csv(text: &str, separator: char) -> Result<Table, String> {
+pub(super) fn csv(text: &str, separator: u8) -> Result<Table, String> {
+    let text = without_blanks_before_quotes(text, separator);
+    let mut reader = reader(&text, separator);
     let mut table = Table::new(String::new());
-    for (row, cells) in (Rows { rest: text, separator }).enumerate() {
-        let cells = cells.map_err(|Unclosed| format!("row {} has a quotation mark that is not closed; close or remove it", row + 1))?;
+    let mut cells = StringRecord::new();
+    let mut row = 0;
+    let mut previous_end = 0;
+    loop {
+        // The reader skips empty lines, but messages must give the number that a spreadsheet program shows.
+        let start = text.len() - text[previous_end..].trim_start_matches(LINE_ENDS).len();
+        row += text[previous_end..start].replace("\r\n", "\n").len();
+        reader.get_mut().set_limit(ROW_LEN_MAX);
+        let has_row = reader.read_record(&mut cells);
+        if reader.get_ref().limit() == 0 {
+            return Err(format!("row {} has a quotation mark that is not closed, or more than {} MiB", row + 1, ROW_LEN_MAX >> 20));
+        }
+        if !has_row.map_err(|error| error.to_string())? {
+            return Ok(table);
+        }
+        let written = text.get(start..reader.position().byte() as usize).unwrap_or_default().trim_end_matches(LINE_ENDS);
+        previous_end = start + written.len();
         // The fence around a list that was copied from a chat.
-        if matches!(&cells[..], [(_, only)] if only.trim().is_empty() || only.starts_with("```")) {
+        let is_fence = cells.len() == 1 && written.starts_with("```");
+        if is_fence || written.trim_matches(' ').is_empty() {
             continue;
         }
-        for (column, text) in cells {
-            match text.trim() {
+        for (column, cell) in cells.iter().enumerate() {
+            match cell.trim() {
                 "" if !Table::has_place(row, column) => {}
                 "" => table.set(row, column, Data::Empty)?,
-                text => table.set(row, column, Data::String(plain(text)))?,
+                _ if has_swallowed_others(cell, written, separator) => {
+                    return Err(format!("row {} has a quotation mark that is not closed; close or remove it", row + 1));
+                }
+                trimmed => table.set(row, column, Data::String(plain(trimmed)))?,
             }
         }
     }
-    Ok(table)
+}
+
+fn reader(text: &str, separator: u8) -> Reader<Take<&[u8]>> {
+    ReaderBuilder::new().has_headers(false).flexible(true).delimiter(separator).from_reader(text.as_bytes().take(ROW_LEN_MAX))
+}
+
+/// People type `Anna, "Sales, North"`, but in CSV a quotation mark counts only at the very start of a cell.
+fn without_blanks_before_quotes(text: &str, separator: u8) -> String {
+    let mut tidy = String::with_capacity(text.len());
+    for (number, part) in text.split('"').enumerate() {
+        let trimmed = part.trim_end_matches(' ');
+        let is_outside_quotes = number.is_multiple_of(2);
+        let is_before_cell = is_outside_quotes && trimmed.ends_with([char::from(separator), '\r', '\n']);
+        tidy.push_str(if is_before_cell { trimmed } else { part });
+        tidy.push('"');
+    }
+    // No mark follows the last part.
+    tidy.pop();
+    tidy
+}
+
+/// The reader accepts a quotation mark that is never closed, and puts all following people into that cell. So a cell with a separator or a
+/// line break must stand between two marks in the row as it is `written`.
+fn has_swallowed_others(cell: &str, written: &str, separator: u8) -> bool {
+    let is_quoted = |text: &str| written.contains(&format!("\"{}\"", text.replace('"', "\"\"")));
+    cell.contains([char::from(separator), '\r', '\n']) && !is_quoted(cell) && !is_quoted(cell.trim_end_matches(' '))
 }
 
 /// Without what programs add so that a spreadsheet keeps a text: `="0042"`, `'0042`, `'=1+2`.
@@ -100,70 +152,4 @@ fn json_row_count(text: &str) -> usize {
         }
     }
     count
-}
-
-struct Unclosed;
-
-struct Rows<'t> {
-    rest: &'t str,
-    separator: char,
-}
-
-impl Iterator for Rows<'_> {
-    type Item = Result<Vec<(usize, String)>, Unclosed>;
-
-    fn next(&mut self) -> Option<Self::Item> {
-        (!self.rest.is_empty()).then(|| self.row())
-    }
-}
-
-impl Rows<'_> {
-    /// The cells with their columns. Beyond [`COLUMNS_MAX`], empty ones are skipped, and reading ends with the first value.
-    fn row(&mut self) -> Result<Vec<(usize, String)>, Unclosed> {
-        let (mut cells, mut column) = (vec![(0, self.cell()?)], 0);
-        while let Some(rest) = self.rest.strip_prefix(self.separator) {
-            self.rest = rest;
-            column += 1;
-            let cell = self.cell()?;
-            if column < COLUMNS_MAX || !cell.trim().is_empty() {
-                cells.push((column, cell));
-            }
-            if cells.len() > COLUMNS_MAX {
-                self.rest = "";
-            }
-        }
-        self.rest = ["\r\n", "\r", "\n"].into_iter().find_map(|end| self.rest.strip_prefix(end)).unwrap_or_default();
-        Ok(cells)
-    }
-
-    fn cell(&mut self) -> Result<String, Unclosed> {
-        let ends = [self.separator, '\r', '\n'];
-        if let Some(quoted) = self.rest.trim_start_matches(' ').strip_prefix('"') {
-            let (inner, after) = until_closed(quoted).ok_or(Unclosed)?;
-            let after = after.trim_start_matches(' ');
-            if after.is_empty() || after.starts_with(ends) {
-                self.rest = after;
-                return Ok(inner.replace("\"\"", "\""));
-            }
-            // Otherwise the marks belong to the text: `"Big" Jim`.
-            if inner.contains(ends) {
-                return Err(Unclosed);
-            }
-        }
-        let (cell, rest) = self.rest.split_at(self.rest.find(ends).unwrap_or(self.rest.len()));
-        self.rest = rest;
-        Ok(cell.to_owned())
-    }
-}
-
-/// The text before and after the first quotation mark that is not doubled.
-fn until_closed(text: &str) -> Option<(&str, &str)> {
-    let mut at = 0;
-    loop {
-        at += text[at..].find('"')?;
-        if !text[at + 1..].starts_with('"') {
-            return Some((&text[..at], &text[at + 1..]));
-        }
-        at += 2;
-    }
 }

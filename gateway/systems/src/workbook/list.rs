@@ -7,7 +7,6 @@
 
 use super::cell::{normalised, text};
 use super::delimited;
-use super::encoding::{self, EncodingGuess};
 use super::file::File;
 use super::package::Package;
 use super::table::{HEADER_ROW_MAX, Table};
@@ -16,6 +15,7 @@ use calamine::Data;
 use icu_normalizer::ComposingNormalizerBorrowed;
 use spalla_shared::field::is_invisible;
 use spalla_shared::problem::Problem;
+use spalla_shared::text_file::{self, EncodingGuess};
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap};
 
@@ -76,7 +76,7 @@ pub fn read_grid(bytes: Bytes, columns: &[ListColumn], options: ListOptions) -> 
         let marks = Package::open(bytes).and_then(|mut package| package.marked_rows(&sheet, &table.rows)).unwrap_or_default();
         Grid { ignored_sheets, marked_rows: marks.rows, unclear_rows: marks.unclear_rows, ..grid(table, &headings, options, None)? }
     } else {
-        let (text, encoding) = encoding::decode(&bytes, options.encoding)?;
+        let (text, encoding) = text_file::decode(&bytes, options.encoding).map_err(|error| error.to_string())?;
         let start = text.trim_start();
         if start.starts_with('<') || start.starts_with("%PDF") || start.chars().take(16).any(|c| c.is_control() && !c.is_whitespace()) {
             return Err("it is neither a workbook nor a CSV file; open it in a spreadsheet program, and save it as .xlsx or .csv".into());
@@ -113,7 +113,7 @@ fn best_sheet(bytes: Bytes, headings: &Headings, name: Option<&str>, stop_size: 
     Ok((sheet, table, lists))
 }
 
-fn grid(table: Table, known: &Headings, options: ListOptions, separator: Option<char>) -> Result<Grid, String> {
+fn grid(table: Table, known: &Headings, options: ListOptions, separator: Option<u8>) -> Result<Grid, String> {
     let (header, count) = known.header(&table).ok_or("it is empty")?;
     let has_header = count > 1 || options.without_header.is_empty();
     let names: Vec<String> = table.rows.get(header).filter(|_| has_header).into_iter().flatten().map(tidy).collect();
@@ -128,7 +128,7 @@ fn grid(table: Table, known: &Headings, options: ListOptions, separator: Option<
     if rows.is_empty() {
         return Err("it has no rows below its header; the first row names the columns".into());
     }
-    if has_header && separator.is_some_and(|separator| separator != '\t') {
+    if has_header && separator.is_some_and(|separator| separator != b'\t') {
         check_width(&rows, names.len())?;
     }
     let mut headings = match has_header {

@@ -32,6 +32,7 @@ fn a_list_is_the_same_however_it_was_saved() {
         semicolons.replace(';', "|"),
         semicolons.replace("\r\n", ";\r\r\n"),
         CLEAN.replace(",\"", " , \"").replace(",Name", ", full_name "),
+        CLEAN.replace("\",", "\" , ").replace("Zoë Léger,", " \"Zoë Léger\", \"\""),
         CLEAN.replace("Email", "Email Address [Required]"),
         CLEAN.replace("z@", "Email,Name,Card\nz@"),
         CLEAN.replace('ü', "u\u{308}").replace(' ', "\u{a0}").replace("z@", "\u{202a}z\u{200b}@").replace("ger", "ger\0"),
@@ -44,12 +45,9 @@ fn a_list_is_the_same_however_it_was_saved() {
     ];
     let files = [
         encoded(semicolons, "windows-1252"),
-        encoded(CLEAN, "macintosh"),
-        encoded(&CLEAN.replace('\n', "\r"), "macintosh"),
         encoded(&CLEAN.replace('\n', "\r"), "windows-1252"),
-        b"Email;Name;Card\r\nj@example.com;M\x81ller, J\x94rg;0042\r\nz@example.com;Zo\x89 L\x82ger;\r\n".to_vec(),
         format!("\u{feff}{CLEAN}").encode_utf16().flat_map(u16::to_be_bytes).collect(),
-        CLEAN.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        format!("\u{feff}{CLEAN}").encode_utf16().flat_map(u16::to_le_bytes).collect(),
     ];
     for file in texts.map(String::into_bytes).into_iter().chain(files) {
         let shown = String::from_utf8_lossy(&file).into_owned();
@@ -70,21 +68,47 @@ fn the_code_page_of_another_country_is_found_and_reported() {
     ] {
         let grid = read(encoded(&format!("Id;Name\r\n{}", names.map(|name| format!("1;{name}\r\n")).concat()), label)).unwrap();
         assert_eq!(column(&grid, "name"), names);
-        assert!(grid.encoding.is_some_and(|guess| guess.name == label && names[0].starts_with(&guess.example)));
+        assert!(
+            grid.encoding.is_some_and(|guess| guess.name == label && guess.example.split(", ").all(|word| names.concat().contains(word)))
+        );
     }
-    let options = ListOptions { encoding: Some("windows-1250"), ..ListOptions::default() };
-    let named = read_grid(encoded("Name\nDvořák\n", "windows-1250").into(), &COLUMNS, options).unwrap();
-    assert_eq!((column(&named, "name"), named.encoding), (vec!["Dvořák".to_owned()], None));
+    let utf16 = "Name\nDvořák\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
+    for (label, file, name) in [
+        ("windows-1250", encoded("Name\nDvořák\n", "windows-1250"), "Dvořák"),
+        ("macintosh", encoded("Name\rMüller\r", "macintosh"), "Müller"),
+        ("utf-16le", utf16, "Dvořák"),
+    ] {
+        let named = read_grid(file.into(), &COLUMNS, ListOptions { encoding: Some(label), ..ListOptions::default() }).unwrap();
+        assert_eq!((column(&named, "name"), named.encoding), (vec![name.to_owned()], None));
+    }
+}
+
+#[test]
+fn rows_have_the_numbers_that_a_spreadsheet_program_shows() {
+    for end in ["\n", "\r\n", "\r"] {
+        let grid = read("\nEmail,Name\na,\"Ida\n\n\"\"Big\"\", Jo\"\n\n\nb,Hans 5'10\"\nc,Eva".replace('\n', end)).unwrap();
+        assert_eq!(Vec::from_iter(grid.rows.iter().map(|row| row.number)), [3, 6, 7], "{end:?}");
+        assert_eq!(column(&grid, "name")[1..], ["Hans 5'10\"", "Eva"]);
+    }
+}
+
+#[test]
+fn a_row_has_a_limit_and_a_list_may_be_longer() {
+    let rows = format!("b,{}\n", "x".repeat(1_000)).repeat(1_100);
+    assert_eq!(read(format!("Email,Name\n{rows}")).unwrap().rows.len(), 1_100);
+    assert!(read(format!("Email,Name\na,\"Hans\n{rows}")).unwrap_err().starts_with("row 2 has a quotation mark"));
 }
 
 #[test]
 fn what_could_be_misread_is_refused_with_its_cause() {
-    let files: [(&[u8], &str); 11] = [
+    let files: [(&[u8], &str); 13] = [
         (b"Email,Name\n\na,\"Hans\nb,Ida\n", "row 3 has a quotation mark"),
         (b"Email,Name\na,\"Hans\nb,\"Ida\"\n", "row 2 has a quotation mark"),
         (b"Email,Name,Card\na,Vogel, Jana,7\n", "row 2 (a) has more cells"),
         (b"Email,Name,Card\na,Ida,7\nb,Vogel, Jana,\n", "row 3 (b) has more cells"),
-        (b"Email,Name\na,Zo\xc3\xab\nb,Zo\xeb\n", "line 3 is not in the encoding"),
+        (b"Email,Name,Card\r\n\r\na,\"Hans,7", "row 3 has a quotation mark"),
+        (b"\xef\xbb\xbfEmail,Name\na,Zo\xc3\xab\nb,Zo\xeb\n", "line 3 is not UTF-8"),
+        (b"E\0m\0a\0i\0l\0", "neither a workbook"),
         (b"Email,Name\n", "no rows"),
         (b"", "empty"),
         (b"[{\"email\": ", "not valid JSON"),
@@ -207,4 +231,25 @@ fn rows_of_json_are_counted_before_they_are_parsed() {
     }
     let quoted = format!(r#"[{{"email": "j@example.com", "name": "\"}},{rows}"}}]"#);
     assert_eq!(read(quoted).unwrap().rows.len(), 1);
+}
+
+#[test]
+fn deep_nesting_is_refused_or_skipped() {
+    use std::io::{Cursor, Write};
+    let error = read(format!("[{{\"email\": {}", "[".repeat(100_000))).unwrap_err();
+    assert!(error.contains("recursion limit"), "{error}");
+
+    let mut workbook = rust_xlsxwriter::Workbook::new();
+    workbook.add_worksheet().write_column(0, 0, ["Email", "ida@a"]).unwrap();
+    let mut plain = zip::ZipArchive::new(Cursor::new(workbook.save_to_buffer().unwrap())).unwrap();
+    let mut deep = zip::ZipWriter::new(Cursor::new(Vec::new()));
+    let nested = "<a>".repeat(10_000) + &"</a>".repeat(10_000);
+    for index in 0..plain.len() {
+        let name = plain.name_for_index(index).unwrap().unwrap().into_owned();
+        let mut xml = std::io::read_to_string(plain.by_index(index).unwrap()).unwrap();
+        xml.insert_str(xml.rfind("</").unwrap(), &nested);
+        deep.start_file(name, zip::write::SimpleFileOptions::default()).unwrap();
+        deep.write_all(xml.as_bytes()).unwrap();
+    }
+    assert_eq!(column(&read(deep.finish().unwrap().into_inner()).unwrap(), "id"), ["ida@a"]);
 }

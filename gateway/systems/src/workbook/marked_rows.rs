@@ -62,7 +62,6 @@ fn struck_formats(styles: &str) -> Vec<bool> {
 
 /// Each with the text up to the next tag.
 pub(super) fn tags(xml: &str) -> impl Iterator<Item = (BytesStart<'_>, &str)> {
-    let xml = xml.trim_start_matches('\u{feff}');
     let mut reader = Reader::from_str(xml);
     std::iter::from_fn(move || {
         loop {

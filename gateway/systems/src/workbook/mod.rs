@@ -12,7 +12,6 @@
 
 mod cell;
 mod delimited;
-mod encoding;
 mod erasure;
 mod file;
 mod formula;
@@ -29,7 +28,6 @@ mod tests;
 
 use crate::outcome::{done, failed};
 use calamine::Data;
-pub use encoding::EncodingGuess;
 use file::{File, workbook_name};
 pub use list::{Grid, GridRow, ListColumn, ListOptions, read_grid};
 use parking_lot::Mutex;

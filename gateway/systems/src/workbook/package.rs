@@ -195,10 +195,11 @@ impl Package {
         if let Some(changed) = self.changed.get(path) {
             return Ok(changed.clone());
         }
-        let mut text = String::new();
+        let mut bytes = Vec::new();
         let mut part = self.original.by_name(path).map_err(|error| format!("{path}: {error}"))?;
-        part.read_to_string(&mut text).map_err(|error| format!("{path}: {error}"))?;
-        Ok(text)
+        part.read_to_end(&mut bytes)
+            .and_then(|_| spalla_shared::text_file::decode_unicode(&bytes))
+            .map_err(|error| format!("{path}: {error}"))
     }
 
     fn workbook(&mut self) -> Result<String, String> {

@@ -95,7 +95,7 @@ fn read(file: &Path) -> Result<Language, String> {
     if file.metadata().is_ok_and(|about| about.len() > FILE_LEN_MAX) {
         return Err(format!("it has more than {} KiB", FILE_LEN_MAX / 1024));
     }
-    let text = std::fs::read_to_string(file).map_err(|error| format!("it cannot be read as UTF-8 text: {error}"))?;
+    let text = spalla_shared::text_file::read(file).map_err(|error| format!("it cannot be read: {error}"))?;
     parse(file.file_stem().and_then(|stem| stem.to_str()).unwrap_or_default(), &text)
 }
 
@@ -106,8 +106,6 @@ fn parse(code: &str, text: &str) -> Result<Language, String> {
     if LANGUAGES.iter().any(|(own, _)| *own == code) {
         return Err(format!("`{code}` is part of the program, and cannot be replaced"));
     }
-    // Editors on Windows begin a file with a byte order mark.
-    let text = text.trim_start_matches('\u{feff}');
     let resource = FluentResource::try_new(text.to_owned()).map_err(|(_, errors)| {
         let places = errors.iter().map(|error| {
             let line = text.bytes().take(error.pos.start).filter(|byte| *byte == b'\n').count() + 1;
@@ -164,7 +162,7 @@ mod tests {
 
     #[test]
     fn a_message_that_is_missing_or_names_an_unknown_value_is_left_to_english() {
-        let french = parse("fr", "\u{feff}language-name = Français\r\ngood = Bonjour { $name }\r\nbad = Bonjour { $nom }\r\n").unwrap();
+        let french = parse("fr", "language-name = Français\r\ngood = Bonjour { $name }\r\nbad = Bonjour { $nom }\r\n").unwrap();
         let arguments = FluentArgs::from_iter([("name", "Mei")]);
         let written = ["good", "bad", "missing"].map(|key| write(&french.messages, key, &arguments));
         assert_eq!(written, [Some("Bonjour Mei".to_owned()), None, None]);

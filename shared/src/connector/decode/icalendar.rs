@@ -49,7 +49,7 @@ impl View {
 }
 
 pub fn is_calendar(text: &str) -> bool {
-    text.trim_start_matches('\u{feff}').trim_start().get(..15).is_some_and(|start| start.eq_ignore_ascii_case("BEGIN:VCALENDAR"))
+    text.trim_start().get(..15).is_some_and(|start| start.eq_ignore_ascii_case("BEGIN:VCALENDAR"))
 }
 
 /// A response that is one calendar. If it is cut off, the missing events must not count as deleted.

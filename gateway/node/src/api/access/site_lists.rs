@@ -50,12 +50,13 @@ async fn read_holiday_list(app: App, ReadHolidayList { query, body: File(bytes) 
 }
 
 fn holidays(bytes: Bytes, today: &ZonedDateTime) -> Result<HolidayList, ApiError> {
-    let of_calendar = read_holidays(&String::from_utf8_lossy(&bytes), today);
-    let list = match of_calendar {
+    // A workbook is no text. The reader of lists also reports why a text cannot be decoded.
+    let (text, guess) = spalla_shared::text_file::decode(&bytes, None).unwrap_or_default();
+    let list = match read_holidays(&text, today) {
         Some(found) => {
             let found = found.map_err(ApiError::invalid)?;
             let left_out = found.left_out.into_iter().map(|(title, why)| format!("{title}: {why}")).collect();
-            HolidayList { holidays: found.holidays, left_out, remarks: Vec::new() }
+            HolidayList { holidays: found.holidays, left_out, remarks: Vec::from_iter(lists::encoding_remark(guess)) }
         }
         None => {
             let options = ListOptions { without_header: &["date", "title"], ..ListOptions::default() };

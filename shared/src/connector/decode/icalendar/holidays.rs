@@ -172,7 +172,7 @@ mod tests {
             ("DTSTART:20271224T120000|DTEND:20271227T000000", "[]it lasts several days"),
             ("DTSTART:2027", "[]its time `2027` is not valid"),
         ] {
-            let text = format!("\u{feff}BEGIN:VCALENDAR|BEGIN:VEVENT|{event}|END:VEVENT|END:VCALENDAR").replace('|', "\r\n");
+            let text = format!("BEGIN:VCALENDAR|BEGIN:VEVENT|{event}|END:VEVENT|END:VCALENDAR").replace('|', "\r\n");
             let found = read_holidays(&text, &today).unwrap().unwrap();
             let why = found.left_out.first().map_or("", |(_, why)| why);
             let text = format!("{}{why}", serde_json::to_string(&found.holidays).unwrap());
