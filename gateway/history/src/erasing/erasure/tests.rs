@@ -155,6 +155,40 @@ fn a_name_is_in_the_files_until_it_is_erased_and_the_unused_space_is_wiped_and_t
     assert_gone(&history, &vera, "Vogel");
 }
 
+/// What a build without `sqlite_dbpage` does in place of a wipe. The larger history is copied through a temporary file.
+#[test]
+fn a_history_that_is_written_anew_keeps_no_erased_name_and_all_other_rows() {
+    for padding_len in [0, 9 * 1024 * 1024] {
+        let (folder, history) = open();
+        let mut chain = AuditChain::default();
+        record_many(&history, &mut chain, 1..=300);
+        history.erase(&person("Vera Vogel", 1), Timestamp(1)).unwrap();
+        let leave_old_rows = move |file: &mut Connection| {
+            file.execute_batch("PRAGMA secure_delete = OFF; CREATE TABLE earlier (id INTEGER PRIMARY KEY, content)")?;
+            file.execute("INSERT INTO earlier VALUES (1, zeroblob(?1))", [padding_len])?;
+            // One row shares its page with a row that stays, and one has pages of its own.
+            file.execute("INSERT INTO earlier VALUES (2, 'Vera Vogel'), (3, 'stays'), (4, ?1)", ["Vera Vogel ".repeat(9_000)])?;
+            file.execute_batch("DELETE FROM earlier WHERE id IN (2, 4); PRAGMA secure_delete = ON")
+        };
+        history.background().run(leave_old_rows).unwrap();
+        assert!(history.empty_write_ahead_log().unwrap());
+        assert!(search(history.path(), &["Vogel"]).contains(&Found::Plain), "deleting alone leaves the name");
+
+        history.rewrite().unwrap();
+        assert!(history.empty_write_ahead_log().unwrap());
+        assert_eq!(files_with(folder.path(), &["Vogel"]), [] as [std::path::PathBuf; 0]);
+        record_many(&history, &mut chain, 301..=301);
+        let file = schema::open_for_reading(history.path()).unwrap();
+        assert_eq!(file.query_row("PRAGMA integrity_check", [], |row| row.get(0)), Ok("ok".to_owned()));
+        assert_eq!(file.query_row("SELECT count(*) FROM earlier", [], |row| row.get(0)), Ok(2));
+        assert!(search(history.path(), &["Adler"]).contains(&Found::InBlock), "the others stay");
+        history.flush(&GroupId::mesh(), entry(301)).unwrap();
+        for seq in [1, 300, 301] {
+            assert!(Trail::stored(&file, &GroupId::mesh()).record(seq).unwrap().is_some(), "record {seq}");
+        }
+    }
+}
+
 fn open() -> (tempfile::TempDir, History) {
     let folder = tempfile::tempdir().unwrap();
     let history = History::open(folder.path(), Box::new(|reason| panic!("{reason}"))).unwrap();
