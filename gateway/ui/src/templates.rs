@@ -4,7 +4,7 @@
 use crate::assets;
 use crate::words::times::Calendar;
 use crate::words::translations::Words;
-use crate::words::{right_to_left, times};
+use crate::words::{look_alikes, right_to_left, times};
 use fluent_bundle::{FluentArgs, FluentValue};
 use minijinja::value::{Kwargs, ValueKind};
 use minijinja::{Environment, Error, ErrorKind, State, UndefinedBehavior, Value};
@@ -19,12 +19,7 @@ const EDIT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 static TEMPLATES: LazyLock<Environment<'static>> = LazyLock::new(load);
 
 pub fn render(name: &str, context: Value) -> Result<String, Error> {
-    let text = if cfg!(debug_assertions) {
-        recent().get_template(name)?.render(context)?
-    } else {
-        TEMPLATES.get_template(name)?.render(context)?
-    };
-    Ok(right_to_left::isolate(text))
+    if cfg!(debug_assertions) { recent().get_template(name)?.render(context) } else { TEMPLATES.get_template(name)?.render(context) }
 }
 
 /// Reads the files again after an edit, so that it is visible without a restart.
@@ -47,7 +42,9 @@ fn recent() -> Arc<Environment<'static>> {
 
 fn load() -> Environment<'static> {
     let mut environment = Environment::new();
-    environment.set_loader(|name| Ok(assets::text(name)));
+    environment.set_loader(|name| Ok(assets::text(name).map(|template| right_to_left::add_filters(&template))));
+    environment.add_filter("isolated", right_to_left::isolated);
+    environment.add_filter("differences", look_alikes::differences);
     environment.set_undefined_behavior(UndefinedBehavior::SemiStrict);
     environment.set_recursion_limit(64);
     let words = Arc::new(Words::load());
@@ -165,7 +162,7 @@ fn unescape(html: &str) -> String {
     entities.iter().fold(html.to_owned(), |text, (entity, sign)| text.replace(entity, sign))
 }
 
-fn language(state: &State) -> String {
+pub(crate) fn language(state: &State) -> String {
     state.lookup("language").map(|language| language.to_string()).unwrap_or_default()
 }
 
@@ -214,7 +211,7 @@ fn time_at(state: &State, at: Value, site: Value) -> String {
 }
 
 /// The name of a building for people. `sites`: as in the answer of `/api/v1/whoami`.
-fn site_name(id: &str, sites: Value) -> String {
+pub(crate) fn site_name(id: &str, sites: Value) -> String {
     let text = |site: &Value, key: &str| site.get_attr(key).ok().and_then(|text| text.as_str().map(str::to_owned));
     let mut titles = sites.try_iter().into_iter().flatten().filter(|site| text(site, "name").as_deref() == Some(id));
     titles.find_map(|site| text(&site, "title")).filter(|title| !title.is_empty()).unwrap_or_else(|| id.to_owned())

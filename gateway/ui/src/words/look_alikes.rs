@@ -1,87 +1,40 @@
 //! Choices with the same label get what tells them apart: their kind, their building, or their short name.
-//!
-//! It works on the finished page, so that it holds for every list of every template. Templates escape `<`, `>` and `"` in all values, so
-//! these appear only as markup.
 
 use crate::words::translations;
-use serde_json::Value;
+use minijinja::value::ValueKind;
+use minijinja::{Error, State, Value};
 use spalla_shared::resource::Area;
 use std::collections::BTreeMap;
 
-/// Choices are compared with those in the same innermost element of these kinds.
-const LISTS: [&str; 6] = ["form", "fieldset", "tr", "select", "optgroup", "datalist"];
-
-struct Choice<'a> {
-    /// Escaped, except for `/`.
-    value: String,
-    /// The name of a check box or a radio button, without its number.
-    field: &'a str,
-    label: String,
-    /// The position in the page after its label.
-    end: usize,
-}
-
-/// `sites`: as in the answer of `/api/v1/whoami`.
-pub fn tell_apart(mut html: String, language: &str, sites: &Value) -> String {
-    let mut additions = Vec::new();
-    for twins in find_twins(&html) {
-        let values: Vec<&str> = twins.iter().map(|choice| choice.value.as_str()).collect();
-        additions.extend(twins.iter().map(|choice| (choice.end, describe_difference(&choice.value, &values, language, sites))));
+/// A filter. For the value of each choice, it gives what a template writes after the label: ` (Door)`, or nothing if the label is unique.
+///
+/// `value_key` is the key or the index of a choice's value. `label` is that of its label, by default `title`, or a macro that writes the
+/// label of a choice. A choice without a label is taken to show its value.
+pub fn differences(state: &mut State, choices: Value, value_key: Value, label: Option<Value>) -> Result<Value, Error> {
+    let label = label.unwrap_or_else(|| Value::from("title"));
+    let is_key = matches!(label.kind(), ValueKind::String | ValueKind::Number);
+    let mut by_label: BTreeMap<String, Vec<Value>> = BTreeMap::new();
+    for choice in choices.try_iter()? {
+        let value = choice.get_item(&value_key)?;
+        let shown = if is_key { choice.get_item(&label)? } else { label.call(state, &[choice])? };
+        let shown = if shown.is_true() { shown.to_string() } else { value.to_string() };
+        by_label.entry(shown.split_whitespace().collect::<Vec<_>>().join(" ")).or_default().push(value);
     }
-    additions.sort();
-    for (end, difference) in additions.iter().rev().filter(|(_, difference)| !difference.is_empty()) {
-        html.insert_str(*end, &format!(" ({difference})"));
-    }
-    html
-}
-
-/// The groups of choices that share a list and a label.
-fn find_twins(html: &str) -> Vec<Vec<Choice<'_>>> {
-    let mut groups: BTreeMap<_, Vec<Choice>> = BTreeMap::new();
-    let mut open_lists: Vec<(usize, &str)> = Vec::new();
-    for (start, _) in html.match_indices('<') {
-        let name = html[start + 1..].split([' ', '\n', '>']).next().unwrap_or_default();
-        if LISTS.contains(&name) {
-            open_lists.push((start, name));
-        } else if name.strip_prefix('/').is_some_and(|closed| LISTS.contains(&closed)) {
-            open_lists.pop();
-        } else if let Some(&(list, kind)) = open_lists.last()
-            // A browser shows the values of suggestions.
-            && kind != "datalist"
-            && let Some(choice) = read_choice(html, start, name)
-        {
-            groups.entry((list, choice.field, choice.label.clone())).or_default().push(choice);
+    let language = crate::templates::language(state);
+    let sites = state.lookup("me").and_then(|me| me.get_attr("sites").ok()).unwrap_or_default();
+    let mut differences = Vec::new();
+    for twins in by_label.into_values() {
+        let texts: Vec<String> = twins.iter().map(Value::to_string).collect();
+        let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
+        for (value, text) in twins.into_iter().zip(&texts) {
+            let difference = describe_difference(text, &texts, &language, &sites);
+            differences.push((value, if difference.is_empty() { difference } else { format!(" ({difference})") }));
         }
     }
-    groups.into_values().filter(|twins| twins.len() > 1).collect()
+    Ok(Value::from_pairs(differences))
 }
 
-/// The choice whose element, with the tag `name`, begins at `start`.
-fn read_choice<'a>(html: &'a str, start: usize, name: &str) -> Option<Choice<'a>> {
-    let rest = &html[start..];
-    let element = match name {
-        "option" => &rest[..rest.find("</option>")?],
-        "label" => Some(&rest[..rest.find("</label>")?]).filter(|label| matches!(attribute(label, "type"), Some("checkbox" | "radio")))?,
-        _ => return None,
-    };
-    let texts = element.split('<').filter_map(|part| Some(part.split_once('>')?.1));
-    let label = texts.flat_map(str::split_whitespace).collect::<Vec<_>>().join(" ");
-    if label.is_empty() {
-        return None;
-    }
-    Some(Choice {
-        value: attribute(element, "value")?.replace("&#x2f;", "/"),
-        field: attribute(element, "name").unwrap_or_default().trim_end_matches(|letter: char| letter.is_ascii_digit()),
-        label,
-        end: start + element.trim_end().trim_end_matches("</span>").len(),
-    })
-}
-
-fn attribute<'a>(element: &'a str, name: &str) -> Option<&'a str> {
-    element.split_once(&format!(" {name}=\""))?.1.split('"').next()
-}
-
-/// What `value` does not share with all of `twins`, as HTML.
+/// What `value` does not share with all of `twins`. `sites`: as in the answer of `/api/v1/whoami`.
 fn describe_difference(value: &str, twins: &[&str], language: &str, sites: &Value) -> String {
     let kind = kind_of_place(value);
     let mut words = Vec::new();
@@ -90,9 +43,8 @@ fn describe_difference(value: &str, twins: &[&str], language: &str, sites: &Valu
     }
     let compared: Vec<&str> = twins.iter().copied().filter(|twin| words.is_empty() || kind_of_place(twin) == kind).collect();
     for part in parts(value).filter(|part| !compared.iter().all(|twin| parts(twin).any(|other| other == *part))) {
-        let site = sites.as_array().into_iter().flatten().find(|site| site["name"] == part);
-        let title = site.and_then(|site| site["title"].as_str()).filter(|title| !title.is_empty());
-        words.push(title.map_or_else(|| part.to_owned(), |title| title.replace('&', "&amp;").replace('<', "&lt;")));
+        // If the choices are buildings, their titles are what is equal.
+        words.push(if part == value { part.to_owned() } else { crate::templates::site_name(part, sites.clone()) });
     }
     words.join(", ")
 }
@@ -117,48 +69,57 @@ fn kind_of_place(value: &str) -> Option<&'static str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use minijinja::value::Serde;
     use serde_json::json;
 
-    fn shown(html: &str) -> String {
-        tell_apart(html.into(), "en", &json!([{ "name": "hq", "title": "R&D <1>" }, { "name": "depot" }]))
+    /// `choices`: values with their labels, which lose what stands in brackets.
+    fn shown(arguments: &str, choices: &[(&str, &str)]) -> String {
+        let choice = |(id, label): &(&str, &str)| json!({ "id": id, "title": label.split(" (").next() });
+        let sites = json!([{ "name": "hq", "title": "R&D <1>" }, { "name": "depot" }]);
+        let values = json!({ "language": "en", "me": { "sites": sites }, "choices": choices.iter().map(choice).collect::<Vec<_>>() });
+        let template = "{% macro label(choice) %} {{ choice.title }}{% endmacro %}{% set apart = choices | differences(ARGUMENTS) %}\
+            {% for choice in choices %}{{ choice.title }}{{ apart[choice.id] }};{% endfor %}";
+        let mut environment = minijinja::Environment::new();
+        environment.add_filter("differences", differences);
+        environment.render_named_str("page.html", &template.replace("ARGUMENTS", arguments), Value::from(Serde(values))).unwrap()
     }
 
     #[test]
-    fn every_kind_of_control_tells_equal_labels_apart() {
-        let controls = [
-            ("select", r#"<option value="VALUE" selected>LABEL</option>"#),
-            ("form", r#"<label class="chip"><input type="radio" name="door" value="VALUE">LABEL</label>"#),
-            ("fieldset", "<label><input type=\"checkbox\" name=\"field.opens.NUMBER\" value=\"VALUE\">\n <span>LABEL</span></label>"),
-        ];
-        let cases: [&[(&str, &str)]; 5] = [
-            &[("icu", "ICU (Area)"), ("hq&#x2f;icu", "ICU (Door)"), ("room&#x2f;icu", "ICU (Room)"), ("hq&#x2f;lab", "Lab")],
-            &[("hq&#x2f;main", "Main (R&amp;D &lt;1>)"), ("depot&#x2f;main", "Main (depot)")],
-            &[("hq&#x2f;east", "Tür (east)"), ("hq&#x2f;west", "Tür (west)"), ("ward", "Ward")],
-            &[("icu", "ICU (Area)"), ("hq&#x2f;a", "ICU (Door, a)"), ("hq&#x2f;b", "ICU (Door, b)")],
+    fn equal_labels_are_told_apart() {
+        let cases: [&[(&str, &str)]; 8] = [
+            &[("icu", "ICU (Area)"), ("hq/icu", "ICU (Door)"), ("room/icu", "ICU (Room)"), ("hq/lab", "Lab")],
+            &[("hq/main", "Main (R&amp;D &lt;1&gt;)"), ("depot/main", "Main (depot)")],
+            &[("hq/east", "Tür (east)"), ("hq/west", "Tür (west)"), ("ward", "Ward")],
+            &[("icu", "ICU (Area)"), ("hq/a", "ICU (Door, a)"), ("hq/b", "ICU (Door, b)")],
             &[("role:night", "Night (role)"), ("group:night", "Night (group)")],
+            &[("li@example.com", "Li Wei (li@example.com)"), ("wei@example.com", "Li Wei (wei@example.com)")],
+            &[("hq", "Plant (hq)"), ("depot", "Plant (depot)")],
+            &[("x", "A"), ("x", "A")],
         ];
-        for (list, control) in controls {
+        for arguments in ["'id'", "'id', 'title'", "'id', label"] {
             for choices in cases {
-                let page = |label_of: fn(&str) -> &str| {
-                    let draw = |(number, (value, label)): (usize, &(&str, &str))| {
-                        control.replace("NUMBER", &number.to_string()).replace("VALUE", value).replace("LABEL", label_of(label))
-                    };
-                    format!("<{list} id=\"a\">{}</{list}>", choices.iter().enumerate().map(draw).collect::<String>())
-                };
-                assert_eq!(shown(&page(|label| label.split(" (").next().unwrap())), page(|label| label));
+                assert_eq!(shown(arguments, choices), choices.iter().map(|(_, label)| format!("{label};")).collect::<String>());
             }
         }
     }
 
+    /// People choose titles and names, so two can be equal.
     #[test]
-    fn choices_of_different_lists_stay_as_they_are() {
-        for page in [
-            r#"<select><optgroup><option value="hq/a">A</option></optgroup><optgroup><option value="depot/a">A</option></optgroup></select>"#,
-            r#"<form><label><input type="radio" name="a" value="1">A</label><label><input type="radio" name="b" value="2">A</label></form>"#,
-            r#"<form><label><input type="radio" name="a.1" value="x">A</label><label><input type="radio" name="a.2" value="x">A</label></form>"#,
-            r#"<form><datalist><option value="1">A</option><option value="2">A</option></datalist></form>"#,
-        ] {
-            assert_eq!(shown(page), page);
+    fn every_list_of_titled_choices_tells_them_apart() {
+        for path in crate::assets::list("").filter(|path| path.ends_with(".html")) {
+            let template = crate::assets::text(&path).unwrap();
+            let options = template.split("<option ").skip(1).filter_map(|rest| rest.split_once("</option>"));
+            let labels = template.split("<label ").skip(1).filter_map(|rest| rest.split_once("</label>"));
+            let boxes = labels.filter(|(label, _)| label.contains("checkbox") || label.contains("radio"));
+            for (choice, after) in options.chain(boxes) {
+                let label = choice.split_once("}}\"").map_or("", |(_, after_value)| after_value);
+                let has_title =
+                    ["title }}", "title or", "title |", "site_name", "role_name", "label_of"].iter().any(|word| label.contains(word));
+                // A browser shows the values of suggestions.
+                let is_suggestion = after.trim_start_matches("{% endfor %}").starts_with("</datalist>");
+                let is_alone = after.starts_with("{% endif %}");
+                assert!(!has_title || is_suggestion || is_alone || choice.contains("apart["), "{path} lacks `differences` for {choice}");
+            }
         }
     }
 }
