@@ -2,13 +2,18 @@
 
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { Demo, until } from "./demo.mjs";
+import { until } from "./demo.mjs";
 import { screenshot } from "./screenshot.mjs";
+import { Gateway } from "./single-gateway.mjs";
 import * as menu from "./menu.mjs";
 
 const HOUR = 3_600_000;
 const RESOURCES = `
-{ kind: pool, name: ramps, title: Ramps, site: hq, units: [ { name: R1 }, { name: R2 }, { name: Yard, capacity: 2 } ] }
+{ kind: site, name: soho, time_zone: Europe/Berlin }
+---
+{ kind: person, id: gus@example.com, name: Gus Guard, roles: [ guard ] }
+---
+{ kind: pool, name: ramps, title: Ramps, site: soho, units: [ { name: R1 }, { name: R2 }, { name: Yard, capacity: 2 } ] }
 ---
 document: { dsl: '1.0.3', namespace: test, name: unload, version: '1.0.0', metadata: { spalla/scope: site, spalla/business-key: '\${ .plate }' } }
 do:
@@ -17,21 +22,21 @@ do:
   - stay: { wait: { days: 2 } }
 `;
 
-let demo;
+let gateway;
 before(async () => {
-  demo = await Demo.start();
-  await demo.declare(RESOURCES);
+  gateway = await Gateway.start();
+  await gateway.api("/apply", RESOURCES);
 });
-after(() => demo?.stop());
+after(() => gateway?.stop());
 
 function book(plate, unit, [from, until], comes = false) {
   const slot = { from: new Date(from).toISOString(), until: new Date(until).toISOString() };
-  return demo.api("/instances", { flow: "test/unload", input: { plate, unit, slot, comes } });
+  return gateway.api("/instances", { flow: "test/unload", input: { plate, unit, slot, comes } });
 }
 
 test("the page of a pool follows its bookings without a reload, and fits a phone", async () => {
-  await until("the building has the pool", async () => (await demo.api("/pools")).data.find(({ name }) => name === "ramps").usage);
-  const page = await demo.as("gus", { viewport: { width: 390, height: 844 } });
+  await until("the building has the pool", async () => (await gateway.api("/pools")).find(({ name }) => name === "ramps").usage);
+  const page = await gateway.as("gus@example.com", { viewport: { width: 390, height: 844 } });
   await menu.open(page, "Bookings");
   await page.click('a[href="/pools/ramps"]');
   await page.getByText("No one is waiting").waitFor();
@@ -42,7 +47,7 @@ test("the page of a pool follows its bookings without a reload, and fits a phone
   await book("K-EF 56", "R2", [now + HOUR, now + 4 * HOUR]);
   await book("MU-L 305", "R1", [now - 2 * HOUR, Date.now() + 20_000], true);
   await page.locator("li", { hasText: "MU-L 305" }).waitFor();
-  const { units } = (await demo.api("/pools/ramps")).data;
+  const { units } = await gateway.api("/pools/ramps");
   const end = Date.parse(units[0].leases[0].until);
   await book("HH-W 7", "R1", [end, end + 2 * HOUR], true);
   await page.locator("#queue", { hasText: "HH-W 7" }).waitFor();
@@ -62,9 +67,9 @@ test("the page of a pool follows its bookings without a reload, and fits a phone
 });
 
 test("the form of a pool sets its opening hours and the capacity of a unit", async () => {
-  await demo.declare(`{ kind: schedule, name: goods-in, hours: [ { days: [ mon ], from: '06:00', until: '18:00' } ] }`);
-  const page = await demo.as("olga");
-  await page.open("/settings/parking/edit?name=ramps");
+  await gateway.api("/apply", `{ kind: schedule, name: goods-in, hours: [ { days: [ mon ], from: '06:00', until: '18:00' } ] }`);
+  const page = await gateway.as("olga@example.com");
+  await page.goto("/settings/parking/edit?name=ramps");
   await page.locator("#facts").getByText("Yard").waitFor();
   await page.click("#edit > summary");
   await page.selectOption("#schedule", "goods-in");
@@ -72,6 +77,6 @@ test("the form of a pool sets its opening hours and the capacity of a unit", asy
   await screenshot(page, "bookings-form");
   await page.click("main button.primary");
   await page.waitForURL(/done=/);
-  const { data } = await demo.api("/resources/pool/ramps");
-  assert.deepEqual([data.schedule, data.units.map(({ capacity }) => capacity)], ["goods-in", [undefined, 3, 2]]);
+  const pool = await gateway.api("/resources/pool/ramps");
+  assert.deepEqual([pool.schedule, pool.units.map(({ capacity }) => capacity)], ["goods-in", [undefined, 3, 2]]);
 });

@@ -62,7 +62,7 @@ const weighing = (saved, Stage) => ({
 
 test("the process for lorries is built from an empty page", async () => {
   const { page } = builder;
-  company.effort = { clicks: 0, fields: 0 };
+  await company.countEffort(page);
   await page.open("/settings/registers/new");
   await enter(page, { title: "Lorry", owner: "stores" });
   for (const [row, { formula, ...values }] of FIELDS.entries()) {

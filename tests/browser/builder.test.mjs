@@ -56,7 +56,6 @@ test("a guard checks the delivery, then a ticket is created", async () => {
   const title = String.raw`Delivery "010": \(yes) costs $` + "{ 5 } # it's";
   await ada.open("/");
   await company.countEffort(ada);
-  company.effort = { clicks: 0, fields: 0 };
   for (const link of ["New flow", "Empty flow"]) await ada.follow(link);
   await ada.locator("flow-builder:not([aria-busy])").waitFor();
   await ada.getByLabel("Title").fill("Delivery check");
@@ -692,6 +691,12 @@ test("every flow in config opens as cards, and a changed value leaves every othe
   const files = readdirSync(`${ROOT}config`, { recursive: true }).filter((file) => file.endsWith(".yaml"));
   const flows = files.map((file) => [file, readFileSync(`${ROOT}config/${file}`, "utf8")]).filter(([, text]) => /^do:/m.test(text));
   assert.ok(flows.length > 20);
+  const attempt = "try: [ { note: { call: audit.note, with: { subject: a, text: b } } } ], catch: { then: last }";
+  flows.push(["a catch that jumps", `document: { dsl: '1.1.0', namespace: a, name: b, version: '1.0.0' }
+do:
+  - attempt: { ${attempt}, metadata: { spalla/milestone: First }, then: end }
+  - last: { call: audit.note, with: { subject: a, text: c } }
+`]);
   await builder.open();
   let total = 0;
   for (const [file, text] of flows) {
@@ -731,14 +736,14 @@ test("every current ready flow is made of cards, and needs no workbook, hand-wri
   const texts = new Map(["flows", "site-flows", "library/flows"].flatMap((folder) => {
     return readdirSync(`${ROOT}config/${folder}`).map((file) => [file.replace(".yaml", ""), readFileSync(`${ROOT}config/${folder}/${file}`, "utf8")]);
   }));
-  const replaced = [...texts.values()].flatMap((text) => /replaces: ([^,}\n]+)/.exec(text)?.[1].match(/(?<=spalla\/)[\w-]+/g) ?? []);
-  const current = [...texts.keys()].filter((name) => !replaced.includes(name) && !FOR_EMERGENCIES.test(name));
+  const current = [...texts.keys()].filter((name) => !FOR_EMERGENCIES.test(name));
   assert.ok(["visitor", "invitation", "open-door", "booked-visit"].every((name) => current.includes(name)));
   await builder.open();
   const found = [];
   for (const name of current) found.push(...(await ada.evaluate(findHandWritten, texts.get(name))).map((one) => `${name}: ${one}`));
   assert.deepEqual(found, []);
-  assert.ok((await ada.evaluate(findHandWritten, texts.get("delivery"))).length > 5, "a replaced flow has all of that");
+  const earlier = readFileSync(`${ROOT}tests/baseline/3/config/library/flows/delivery.yaml`, "utf8");
+  assert.ok((await ada.evaluate(findHandWritten, earlier)).length > 5, "a flow of an earlier library has all of that");
 });
 
 test("every function of the catalogue has a control for each argument, and every word reaches the page", async () => {

@@ -1,28 +1,19 @@
 // Starts the demo, and opens pages as its people.
 
+import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { chromium } from "playwright-core";
+import { collectProblems, launch, newPage } from "./browser.mjs";
 
 // `SPALLA` names another program than that of the last build.
 export const PROGRAM = process.env.SPALLA ?? new URL("../../target/debug/spalla", import.meta.url).pathname;
-// Without a graphics card, the animation of an alarm takes the processor from the gateways.
-// Sends each form as if its effects on access had been confirmed, unless the test sets `window.showsEffects` to read them.
-export function confirmEffects(context) {
-  return context.addInitScript(() =>
-    addEventListener("submit", ({ target: form, defaultPrevented }) => {
-      const isPlain = form.getAttribute("method") === "post" && !form.getAttribute("enctype");
-      if (!isPlain || defaultPrevented || globalThis.showsEffects || form.querySelector("[name=effects_confirmed]")) return;
-      form.append(Object.assign(document.createElement("input"), { type: "hidden", name: "effects_confirmed", value: "yes" }));
-    }),
-  );
-}
-
-export const BROWSER = { viewport: { width: 1280, height: 860 }, locale: "en-GB", reducedMotion: "reduce" };
 const START_TIME_MAX = 240_000;
 const HISTORY_DAY_TIME_MAX = 10_000;
+const CALM_TIME_MAX = 120_000;
+const PAUSE_MIN = 50;
+const PAUSE_MAX = 1_000;
 
 export class Demo {
   // `env`: settings of all gateways, such as `SPALLA_API__URL`. `timing`: the default has the fewest heartbeats, and the slowest failover.
@@ -44,7 +35,7 @@ export class Demo {
     // A demo that keeps running would keep the test from ending.
     try {
       await waitFor("the demo has an address", () => (demo.address = output.match(/Open (http:\S+) in a browser/)?.[1]));
-      demo.browser = await Demo.launch();
+      demo.browser = await demo.launch();
       await whileStarting?.(demo);
       await waitFor("the demo is ready", async () => (await fetch(`${demo.address}/state`)).ok);
     } catch (error) {
@@ -54,10 +45,8 @@ export class Demo {
     return demo;
   }
 
-  static launch(...args) {
-    // Coloured edges of letters look wrong in a scaled screenshot, and make its file larger.
-    const flags = ["--no-sandbox", "--disable-lcd-text", ...args];
-    return chromium.launch({ executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium-headless-shell", args: flags });
+  launch() {
+    return launch();
   }
 
   async stop() {
@@ -69,12 +58,9 @@ export class Demo {
 
   // A browser without a login. `page.problems` collects errors of scripts and violations of the content policy.
   async page(options = {}) {
-    const context = await this.browser.newContext({ ...BROWSER, ...options });
-    await confirmEffects(context);
-    const page = await context.newPage();
+    const page = await newPage(this.browser, options);
     page.problems = [];
-    page.on("pageerror", (error) => page.problems.push(error.message));
-    page.on("console", (message) => message.text().includes("Content Security Policy") && page.problems.push(message.text()));
+    collectProblems(page, page.problems);
     page.interface = this.interface;
     page.open = (path) => page.goto(page.interface + path);
     return page;
@@ -161,6 +147,16 @@ export class Demo {
     await until("an alarm", async () => (await this.api("/work-items?form=alarm")).data.length > 0);
   }
 
+  // No problem, emergency or alarm stands.
+  async assertCalm() {
+    // The demo has no say in how full the disk of this machine is.
+    const problems = async () => (await this.api("/problems")).data.filter(({ kind }) => kind !== "disk-low");
+    await until("no problem stands", async () => (await problems()).length === 0, CALM_TIME_MAX).catch(() => {});
+    assert.deepEqual(await problems(), []);
+    assert.deepEqual((await this.api("/emergencies")).data, []);
+    assert.deepEqual((await this.api("/work-items?form=alarm")).data, []);
+  }
+
   async addVisitor() {
     await fetch(`${this.address}/visitor`, { method: "POST" });
   }
@@ -217,12 +213,14 @@ export async function persist(what, act, hasWorked) {
   }, 60_000);
 }
 
-// Waits until `check` returns something.
-export async function until(what, check, time = 30_000, pause = 200) {
-  for (const end = Date.now() + time; Date.now() < end; ) {
+// Waits until `check` returns something. Without `pause`, the pauses grow: a check that loads a page takes the processor from the gateway
+// that it waits for.
+export async function until(what, check, time = 30_000, pause = undefined) {
+  for (const start = Date.now(); Date.now() < start + time; ) {
     const found = await check().catch(() => null);
     if (found) return found;
-    await new Promise((resolve) => setTimeout(resolve, pause));
+    const grown = Math.min(PAUSE_MIN + (Date.now() - start) / 4, PAUSE_MAX);
+    await new Promise((resolve) => setTimeout(resolve, pause ?? grown));
   }
   throw new Error(`not within ${time / 1000} s: ${what}`);
 }

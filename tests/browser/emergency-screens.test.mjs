@@ -2,18 +2,17 @@
 // gateway; the flow `evacuation` of the plant evacuates the others. With `WRITE_DOCS=1`, it writes the pictures of the guides.
 
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
 import { Company, PHONE, TABLET } from "./company/company.mjs";
 import { connectControlPlane } from "./company/control-plane.mjs";
 import { hold, until } from "./demo.mjs";
 import { withPalette } from "./palette-png.mjs";
-import { screenshot } from "./screenshot.mjs";
+import { screenshot, WRITES_DOCS } from "./screenshot.mjs";
 
 const LAPTOP = { viewport: { width: 1366, height: 768 } };
-const SCREENSHOTS = new URL("../../target/screenshots/", import.meta.url);
-const PICTURES = process.env.WRITE_DOCS === "1" ? new URL("../../gateway/docs/images/", import.meta.url) : SCREENSHOTS;
+const PICTURES = new URL("../../gateway/docs/images/", import.meta.url);
 const STAFF = ["Ada Brandt", "Ben Okafor", "Cem Yildiz", "Dora Lind", "Emil Novak", "Fay Chen", "Hugo Reyes", "Ines Falk"];
 const BRANCHES = Array.from({ length: 18 }, (_, at) => `branch-${at + 1}`);
 const PLAN = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 900 500"><g fill="#f4f6f9" stroke="#7b8794" stroke-width="4">
@@ -53,7 +52,6 @@ const evacuateWithPlant = (buildings) => apply({ kind: "settings", flow: "spalla
 const names = (page) => page.locator(".person:not([hidden]) .name strong").allTextContents();
 
 before(async () => {
-  mkdirSync(SCREENSHOTS, { recursive: true });
   company = await Company.start("emergency", ["hq", "plant"]);
   centre = await connectControlPlane(company);
   await centre.setViewportSize(LAPTOP.viewport);
@@ -95,8 +93,11 @@ function countInSight(page, selector) {
 }
 
 const shoot = (page, name) => screenshot(page, `emergency-${name}`, { fullPage: false });
-const writePicture = async (page, name) => writeFileSync(new URL(name, PICTURES), withPalette(await page.screenshot({ animations: "disabled" })));
 const speak = (page, language) => page.context().addCookies([{ name: "spalla_language", value: language, url: page.url() }]);
+
+async function writePicture(page, name) {
+  if (WRITES_DOCS) writeFileSync(new URL(name, PICTURES), withPalette(await page.screenshot({ animations: "disabled" })));
+}
 
 async function checkScreens(buildings) {
   const others = buildings === 1 ? /^[^+]*$/ : new RegExp(`\\+${buildings - 1} `);

@@ -40,7 +40,6 @@ before(async () => {
   await page.locator("form[action='/connections'] button.primary").click();
   await page.shows("10 records", TIME);
   ({ token } = JSON.parse(await company.command("token", "create", "entra", "--allow", "people", "--service", "--json")));
-  console.log(`set-up of the people of the enterprise: ${company.effort.clicks} clicks, ${company.effort.fields} fields`);
 });
 after(async () => (await company?.stop(), hrms?.close()));
 afterEach(() => assert.deepEqual(company.problems.splice(0), []));

@@ -28,7 +28,6 @@ before(async () => {
   }
   gus = await company.hire("tower", "Gus Guard", "gus", "guard");
   wendy = await company.hire("works", "Wendy Warden", "wendy", "guard", PHONE);
-  console.log(`set-up of the enterprise: ${company.effort.clicks} clicks, ${company.effort.fields} fields`);
 });
 after(() => company?.stop());
 afterEach(() => assert.deepEqual(company.problems.splice(0), []));

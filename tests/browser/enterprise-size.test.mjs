@@ -121,5 +121,7 @@ test("the report counts each passage and refusal, and the records find one perso
 
 test("the roll call has exactly those who came in", async () => {
   assert.deepEqual(await rollCall(gus, "tower"), present.map(nameOf));
+  await gus.open("/muster/tower");
+  assert.equal(await gus.locator("li.person").count(), PRESENT);
   await gus.save("roll-call");
 });

@@ -54,14 +54,14 @@ test("one gateway of the pair dies: a lorry at its dock is unloaded and leaves, 
   for (const lorry of [docked, booked]) {
     await lorry.isUnloaded();
     await lorry.leaves();
-    await lorry.reaches("Completed", mia);
+    await lorry.isShown("Completed", mia);
     assert.match((await values(mia))["Net weight"], /^24,?000 kg$/);
     assert.deepEqual(erp.received(lorry.order), [24]);
   }
   await plant.assertRollCall([]);
 
   // The driver has signed at the gateway that is dead.
-  await docked.reaches("Completed", mia);
+  await docked.isShown("Completed", mia);
   await mia.waitForFunction(() => [...document.querySelectorAll("#values img")].filter((picture) => picture.naturalWidth).length === 2);
   await mia.save("after-failover");
 });

@@ -5,7 +5,7 @@ import { after, afterEach, before, test } from "node:test";
 import { PHONE, localTime } from "./company/company.mjs";
 import { readQrCode } from "./company/mailbox.mjs";
 import { Plant } from "./company/plant.mjs";
-import { addArea, addEntry, addRole, changeFlow, check, enter, openWork, reaches, rows, send, setOwner, useFlow, values } from "./company/processes.mjs";
+import { addArea, addEntry, addRole, changeFlow, check, enter, openEntry, openWork, reaches, rows, send, setOwner, useFlow, values } from "./company/processes.mjs";
 import { ZONE } from "./company/yard.mjs";
 
 const DAY = 24 * 60;
@@ -117,7 +117,7 @@ test("hot work needs papers and two people, opens one area, and is watched until
   assert.deepEqual(company.openings, { [workshop]: 1 });
   await openWork(gus, "Hot work ended");
   await send(gus, "Done");
-  await reaches(sam, permit, "Completed");
+  await openEntry(sam, permit, "Completed");
   await sam.save("closed-permit");
   assert.equal((await values(sam)).Outcome, "finished");
 });

@@ -38,7 +38,7 @@ test("the weight counts when it is stable, also if the flag comes before the val
   await lorry.reaches("Weighing in");
   // One axle after the other.
   await scale.shows({ kg: 9_000 }, { kg: 26_400 }, { isStable: true }, { kg: 38_000 });
-  await lorry.reaches("Unloading");
+  await lorry.isShown("Unloading");
   assert.match((await values(sam))["Weight in"], /^38,?000 kg$/);
   await scale.shows({ isStable: false }, { kg: 0 });
   await lorry.isUnloaded();

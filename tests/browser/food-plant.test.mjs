@@ -12,7 +12,6 @@ let company, erp, helpdesk, yard, sam, gus, mia;
 before(async () => {
   await plant.start("mill", ["office", "plant"]);
   ({ company, erp, helpdesk, yard, sam, gus, mia } = await plant.openYard());
-  console.log(`set-up of the food plant: ${company.effort.clicks} clicks, ${company.effort.fields} fields`);
 });
 after(() => plant.stop());
 afterEach(() => plant.assertNoProblems());
@@ -36,7 +35,7 @@ test("a booked lorry goes from the gate to the goods receipt, and its driver is 
   await lorry.isUnloaded();
   assert.deepEqual(erp.received(lorry.order), []);
   await lorry.leaves();
-  await lorry.reaches("Completed", mia);
+  await lorry.isShown("Completed", mia);
   const shown = await values(mia);
   assert.deepEqual([shown.Supplier, shown.Dock, shown["Goods receipt"]], ["Stone Mill", "D1", "MAT-PRE-00001"]);
   assert.match(shown["Net weight"], /^23,?880 kg$/);
@@ -117,7 +116,7 @@ test("the ERP system refuses a receipt, and the stores repair that on a phone", 
   await sam.follow("Open TS-R 40");
   await sam.shows(`ERPNext refuses: Row 1: ${lorry.order} belongs to the closed year`);
   await sam.save("stopped");
-  await lorry.reaches("Stopped", gus);
+  await lorry.isShown("Stopped", gus);
   assert.equal(await gus.getByRole("button", { name: "Try again" }).count(), 0, "only the owner repairs");
 
   const replacement = erp.order("Stone Mill", 24);
@@ -126,7 +125,7 @@ test("the ERP system refuses a receipt, and the stores repair that on a phone", 
   await sam.save("correct");
   await send(sam, "Save");
   await send(sam, "Try again");
-  await lorry.reaches("Completed");
+  await lorry.isShown("Completed");
   await sam.shows(`${lorry.order} → ${replacement}`);
   assert.deepEqual([erp.received(lorry.order), erp.received(replacement)], [[], [24]]);
   await sam.open("/my-work");

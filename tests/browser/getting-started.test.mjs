@@ -14,6 +14,7 @@ test("one person with the program alone takes a visitor from the invitation to t
   company = await Company.start("first", ["soho"]);
   const page = company.operator;
   const setup = new Setup(company);
+  await company.countEffort(page);
   await setup.organisation("Our company");
   await setup.buildings({ soho: { title: "Our office", zone: "Australia/Sydney", address: "1 Harbour St" } });
   await setup.skip();

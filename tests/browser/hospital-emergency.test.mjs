@@ -136,7 +136,6 @@ test("a fire from the contact of one wing releases that wing, takes its roll cal
     role: { label: "Guard" },
   });
   await olive.save("plans");
-  console.log(`set-up of the hospital's emergencies: ${company.effort.clicks} clicks, ${company.effort.fields} fields`);
 
   await staff.opens(WEST, CARDS.wes, "Wes Chen", gus);
   await staff.opens(EAST, CARDS.paul, "Paul Reed", gus);
@@ -146,6 +145,7 @@ test("a fire from the contact of one wing releases that wing, takes its roll cal
   assert.deepEqual(await released(), ["West door"]);
   await isTold("wes@hospital.example", /West lawn/);
   assert.deepEqual(await rollCall(gus, "hospital"), ["Wes Chen"]);
+  await gus.open("/muster/hospital");
   await gus.save("roll-call");
 
   await gus.open("/doors/lockdown?site=hospital");

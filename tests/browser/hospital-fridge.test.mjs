@@ -33,7 +33,6 @@ before(async () => {
   await addRota(olive, "Nurse", [[...[-120, 600].map((minutes) => localTime(ZONE, minutes).slice(11)), "Nora Diaz"]]);
   await addTwilio(olive, company.sites.hospital.url, twilio);
   await useFlow(olive, "excursion", "hospital", { facility_staff: "nurse", stores_staff: "nurse", managers: "pharmacist" });
-  console.log(`set-up of the vaccine fridge: ${company.effort.clicks} clicks, ${company.effort.fields} fields`);
   await reaches(nora, "Fine");
   await company.kill("clinic");
 });

@@ -44,7 +44,6 @@ before(async () => {
   await olive.getByLabel("Number").fill(SPARE.card);
   await olive.press("Add spare card");
   await staff.saved();
-  console.log(`set-up of the pharmacy: ${company.effort.clicks} clicks, ${company.effort.fields} fields`);
 });
 after(() => company?.stop());
 afterEach(() => assert.deepEqual(company.problems.splice(0), []));

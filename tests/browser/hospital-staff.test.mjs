@@ -117,7 +117,6 @@ test("rules follow department, shift and job; the night shift works on a holiday
   await staff.addRule("Billing", ["Billing", "ICU door"], "Office hours");
   await staff.addRule("Charge nurses", [EVERYBODY, "Charge Nurse (2)", "ICU door", "Maternity door"]);
   await page.save("rules");
-  console.log(`set-up of the staff of the hospital: ${hospital.effort.clicks} clicks, ${hospital.effort.fields} fields`);
   for (const [name, at, verdict] of [
     ["Nina Reyes", "2028-01-17T19:00", "Allowed"],
     ["Nina Reyes", "2028-01-18T06:59", "Allowed"],

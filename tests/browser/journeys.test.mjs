@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
+import { launch } from "./browser.mjs";
 import { Demo, hold, persist, until } from "./demo.mjs";
 import * as menu from "./menu.mjs";
 
@@ -265,7 +266,7 @@ test("reception checks a pass by its code", async () => {
   await phone.setContent(`<body style="margin:0;display:grid;place-items:center;height:100vh;background:#ddd"><img height="360" src="data:image/png;base64,${code.toString("base64")}">`);
   const video = join(demo.folder, "pass.mjpeg");
   writeFileSync(video, await phone.screenshot({ type: "jpeg", quality: 95 }));
-  const camera = await Demo.launch("--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream", `--use-file-for-fake-video-capture=${video}`);
+  const camera = await launch({ flags: ["--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream", `--use-file-for-fake-video-capture=${video}`] });
   try {
     const context = await camera.newContext({ storageState: await page.context().storageState() });
     const scanner = await context.newPage();

@@ -222,7 +222,9 @@ for (const [person, role] of Object.entries(PEOPLE)) {
   });
 }
 
-test("every page was read", { skip: process.env.SPALLA && "only a development build names its templates" }, () => {
+test("every page was read", (t) => {
+  const isInstalled = templates.size === 0 && process.env.SPALLA;
+  if (isInstalled) return t.skip("only a development build names its templates");
   const all = readdirSync(new URL("../../gateway/ui/assets/pages", import.meta.url));
   assert.deepEqual(all.filter((name) => !templates.has(`pages/${name}`)), []);
 });

@@ -7,20 +7,23 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
 import { promisify } from "node:util";
-import { Demo, PROGRAM, until } from "./demo.mjs";
+import { PROGRAM, until } from "./demo.mjs";
 import { freePorts } from "./ports.mjs";
 import { startProvider } from "./provider.mjs";
+import { Gateway } from "./single-gateway.mjs";
 
 // Above the ports of the demo, and below those that the system gives to connections.
 const PROVIDER_PORT = 31411;
 
 const folder = mkdtempSync(join(tmpdir(), "spalla-login-"));
 
-let demo;
+let gateway;
+// Unlike `gateway.address`, it has a name, which passkeys and single sign-on need.
+let named;
 let pages = [];
 before(async () => {
   writeFileSync(join(folder, "secret"), "test-secret", { mode: 0o600 });
-  demo = await Demo.start({
+  gateway = await Gateway.start({
     SPALLA_SINGLE_SIGN_ON__ISSUER: `http://127.0.0.1:${PROVIDER_PORT}`,
     SPALLA_SINGLE_SIGN_ON__CLIENT_ID: "spalla",
     SPALLA_SINGLE_SIGN_ON__CLIENT_SECRET_FILE: join(folder, "secret"),
@@ -28,9 +31,11 @@ before(async () => {
     SPALLA_SINGLE_SIGN_ON__SCOPES: '["openid", "email", "profile", "groups"]',
     SPALLA_SINGLE_SIGN_ON__ROLES: '{guards=["guard"]}',
   });
+  named = gateway.address.replace("127.0.0.1", "localhost");
+  await gateway.api("/apply", "{ kind: person, id: gus@example.com, name: Gus Guard, roles: [ guard ] }");
 });
 after(async () => {
-  await demo?.stop();
+  await gateway?.stop();
   rmSync(folder, { recursive: true });
 });
 
@@ -42,15 +47,15 @@ afterEach(async () => {
 });
 
 async function as(person) {
-  const page = await demo.as(person);
+  const page = await gateway.as(`${person}@example.com`);
   pages.push(page);
   return page;
 }
 
 test("a person logs in a machine without a browser", async (t) => {
   const page = await as("gus");
-  const options = { env: { ...process.env, HOME: demo.folder, XDG_CONFIG_HOME: join(demo.folder, "cli"), USER: "gus" }, cwd: demo.folder };
-  const login = spawn(PROGRAM, ["login", "--api", page.interface], { ...options, stdio: ["ignore", "pipe", "pipe"] });
+  const options = { env: { ...process.env, HOME: gateway.folder, XDG_CONFIG_HOME: join(gateway.folder, "cli"), USER: "gus" }, cwd: gateway.folder };
+  const login = spawn(PROGRAM, ["login", "--api", gateway.address], { ...options, stdio: ["ignore", "pipe", "pipe"] });
   t.after(() => login.kill());
   const ended = new Promise((resolve) => login.on("exit", resolve));
   const code = await new Promise((resolve, reject) => {
@@ -63,7 +68,7 @@ test("a person logs in a machine without a browser", async (t) => {
     ended.then(() => reject(new Error(text)));
   });
 
-  await page.open(`/machine?code=${code}`);
+  await page.goto(`/machine?code=${code}`);
   assert.equal(await page.inputValue("#code"), "", "a link cannot fill in the code");
   await page.fill("#code", "XXXX-XXXX");
   await page.click("form.card button.primary");
@@ -77,7 +82,7 @@ test("a person logs in a machine without a browser", async (t) => {
   await page.waitForURL(/done=machine-allowed/);
 
   assert.equal(await ended, 0);
-  const whoami = await promisify(execFile)(PROGRAM, ["whoami", "--api", page.interface], options);
+  const whoami = await promisify(execFile)(PROGRAM, ["whoami", "--api", gateway.address], options);
   assert.match(whoami.stdout, /user:gus@example.com/);
 });
 
@@ -90,25 +95,25 @@ async function logInAtProvider(page, name) {
 }
 
 test("single sign-on: the provider says who it is and gives roles, and a password works without it", async () => {
-  const page = await as("rita");
+  const page = await as("gus");
   await page.context().clearCookies();
-  await page.goto(`${demo.named}/login`);
+  await page.goto(`${named}/login`);
   await page.click("a:has-text('Acme')");
   assert.match(await page.textContent(".banner.bad"), /cannot be reached.*log in with your password/);
   assert.equal(await page.locator("#password").count(), 1);
 
-  const provider = await startProvider(PROVIDER_PORT, [demo.named]);
+  const provider = await startProvider(PROVIDER_PORT, [named]);
   try {
     const logIn = async (name) => {
       await page.context().clearCookies();
       // After a failure, the gateway asks the provider again only after some seconds.
       await until("the page of the provider", async () => {
-        await page.goto(`${demo.named}/login?next=%2Faccount`);
+        await page.goto(`${named}/login?next=%2Faccount`);
         await page.click("a:has-text('Acme')");
         return page.url().startsWith(provider.issuer);
       });
       await logInAtProvider(page, name);
-      await page.waitForURL((url) => url.origin === demo.named);
+      await page.waitForURL((url) => url.origin === named);
     };
     await logIn("nora@example.com,others");
     assert.match(await page.textContent(".banner.bad"), /nora@example.com has no access/);
@@ -116,7 +121,7 @@ test("single sign-on: the provider says who it is and gives roles, and a passwor
     assert.equal(new URL(page.url()).pathname, "/account");
     assert.match(await page.textContent("dl.facts"), /nora@example.com[^]*Guard/);
     // Somebody else's login, as a link.
-    await page.goto(`${demo.named}/login/single-sign-on?state=foreign&code=foreign`);
+    await page.goto(`${named}/login/single-sign-on?state=foreign&code=foreign`);
     assert.match(await page.textContent(".banner.bad"), /started in another browser/);
   } finally {
     await provider.stop();
@@ -171,8 +176,8 @@ test("a person registers a passkey and logs in with it", async () => {
 
   // The session is valid for every address of the mesh; the cookie is not.
   const [session] = (await page.context().cookies()).filter((cookie) => cookie.name === "spalla_session");
-  await page.context().addCookies([{ name: session.name, value: session.value, url: demo.named }]);
-  await page.goto(`${demo.named}/account`);
+  await page.context().addCookies([{ name: session.name, value: session.value, url: named }]);
+  await page.goto(`${named}/account`);
   await page.click("#passkeys > summary");
   await page.fill("#passkey-name", "work phone");
   await page.click("passkey-button button");
@@ -181,11 +186,11 @@ test("a person registers a passkey and logs in with it", async () => {
 
   const logIn = async () => {
     await page.context().clearCookies();
-    await page.goto(`${demo.named}/login?next=%2Faccount`);
+    await page.goto(`${named}/login?next=%2Faccount`);
     await page.click("passkey-button button");
   };
   await logIn();
-  await page.waitForURL(`${demo.named}/account`);
+  await page.waitForURL(`${named}/account`);
   assert.match(await page.textContent("dl.facts"), /gus@example.com/);
 
   await page.click("#passkeys li button");

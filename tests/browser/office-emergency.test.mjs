@@ -28,7 +28,6 @@ before(async () => {
   await office.receiveAt("soho", { entrances: ["soho/front"], rooms: ["soho/loft"], reception: "host" });
   await setUpFire(office, "soho", "Corner of Prince Street");
   await office.operator.shows("The fire release is switched on");
-  console.log(`set-up of the office: ${office.effort.clicks} clicks, ${office.effort.fields} fields`);
 
   await nina.open("/");
   await nina.follow("Invite a visitor");
@@ -97,6 +96,7 @@ test("a fire drill releases the doors, reaches staff and guests, and names who w
   // The office records no exits, so those whom no door has seen may be inside too.
   const listed = await rollCall(gwen, "soho");
   assert.deepEqual(listed, ["Gwen Ortiz", "Nina Park", "Omar Haddad", "Zoë O'Neill", "olive@operator.example"]);
+  await gwen.open("/muster/soho");
   await gwen.shows("1 not reached");
   await gwen.locator("#emergency", { hasText: /Fire drill · SoHo studio.*1 door not confirmed/s }).waitFor();
   await gwen.save("roll-call");

@@ -29,7 +29,6 @@ before(async () => {
   await staff.addSchedule("Opening hours", WEEKDAYS, "09:00", "17:00");
   await staff.addGroup("Key holders", ["Nina Park"]);
   assert.match(await staff.addRule("Staff", [EVERYBODY, "Front door", "The Loft"], "Working days"), /27 people gain access/);
-  console.log(`set-up of the staff of the office: ${office.effort.clicks} clicks, ${office.effort.fields} fields`);
 });
 after(() => office?.stop());
 afterEach(() => assert.deepEqual(office.problems.splice(0), []));

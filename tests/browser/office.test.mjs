@@ -16,6 +16,7 @@ let office, nina, omar, tablet;
 before(async () => {
   office = await Company.start("fable", ["soho"]);
   const [setup, staff, page] = [new Setup(office), new Staff(office), office.operator];
+  await office.countEffort(page);
   await setup.organisation("Fable & Co.");
   await setup.buildings({ soho: { title: "SoHo studio", zone: "America/New_York", address: "120 Wooster St\nNew York, NY 10012" } });
   await setup.mail("Front door <door@fable.example>");

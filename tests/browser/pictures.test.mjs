@@ -1,14 +1,15 @@
-// Takes the pictures of the manual in one demo. They go to target/screenshots, or with `WRITE_DOCS=1` to gateway/docs/images. For those,
-// install the font Inter first. `PICTURES=desk,backups` takes only these.
+// Finds the subject of each picture of the manual in one demo. With `WRITE_DOCS=1`, it writes the pictures to gateway/docs/images; install
+// the font Inter first. `PICTURES=desk,backups` takes only these.
 
 import assert from "node:assert/strict";
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { after, before, test } from "node:test";
 import { enter } from "./company/processes.mjs";
 import { FurnishedDemo } from "./furnished-demo.mjs";
 import { withPalette } from "./palette-png.mjs";
 import operators from "./pictures/operators.mjs";
 import staff from "./pictures/staff.mjs";
+import { WRITES_DOCS } from "./screenshot.mjs";
 
 /**
  * A row of the tables in the folder `pictures`.
@@ -24,13 +25,13 @@ import staff from "./pictures/staff.mjs";
  */
 
 const MANUAL = new URL("../../gateway/docs/", import.meta.url);
-const FOLDER = process.env.WRITE_DOCS === "1" ? new URL("images/", MANUAL) : new URL("../../target/screenshots/", import.meta.url);
 // The program contains the manual with its pictures.
 const PICTURE_LEN_MAX = 60_000;
 const SCREENS = { desktop: { width: 1200, height: 900 }, tablet: { width: 960, height: 720 }, phone: { width: 390, height: 844 } };
 const HEIGHT_DEFAULT = 640;
 const MARGIN = 12;
-const HISTORY_DAYS = 7;
+// Only for the looks of lists and figures.
+const HISTORY_DAYS = WRITES_DOCS ? 7 : 0;
 const STEP_TIME_MAX = 20_000;
 // emergency-screens.test.mjs and hospital-emergency.test.mjs take these.
 const OF_EMERGENCIES = ["fire-employee", "fire-guard", "fire-warden", "start-emergency", "emergency-plan"];
@@ -43,7 +44,6 @@ const wanted = process.env.PICTURES?.split(",") ?? Object.keys(PICTURES);
 let demo;
 before(async () => {
   assert.deepEqual(wanted.filter((name) => !PICTURES[name]), [], "PICTURES has unknown names");
-  mkdirSync(FOLDER, { recursive: true });
   demo = await FurnishedDemo.start({}, "wan", HISTORY_DAYS);
   await demo.furnish();
 });
@@ -74,19 +74,18 @@ async function fillIn(page, values) {
  * @param {import("playwright-core").Page} page
  * @param {Picture} picture
  */
-async function crop(page, { of = "main", height = HEIGHT_DEFAULT }) {
+async function findClip(page, { of = "main", height = HEIGHT_DEFAULT }) {
   const element = page.locator(of).first();
   await element.waitFor();
   await page.evaluate(() => document.fonts.ready);
   const box = await element.evaluate(measure);
   const margin = box.isWholePage ? 0 : MARGIN;
-  const clip = {
+  return {
     x: Math.max(box.x - margin, 0),
     y: Math.max(box.y - margin, 0),
     width: box.width + 2 * margin,
     height: Math.min(box.height + margin + MARGIN, height),
   };
-  return withPalette(await page.screenshot({ clip, fullPage: true, animations: "disabled" }));
 }
 
 for (const name of wanted.toSorted((one, other) => Number(PICTURES[one]?.last ?? false) - Number(PICTURES[other]?.last ?? false))) {
@@ -99,9 +98,12 @@ for (const name of wanted.toSorted((one, other) => Number(PICTURES[one]?.last ??
     assert.equal(response.status(), 200);
     await picture.steps?.(page, demo);
     if (picture.values) await fillIn(page, picture.values);
-    const file = await crop(page, picture);
-    writeFileSync(new URL(`${name}.png`, FOLDER), file);
-    assert.ok(file.length <= PICTURE_LEN_MAX, `${file.length} bytes`);
+    const clip = await findClip(page, picture);
+    assert.ok(clip.width > 0 && clip.height > 0, JSON.stringify(clip));
+    const file = new URL(`images/${name}.png`, MANUAL);
+    if (WRITES_DOCS) writeFileSync(file, withPalette(await page.screenshot({ clip, fullPage: true, animations: "disabled" })));
+    const { size } = statSync(file);
+    assert.ok(size <= PICTURE_LEN_MAX, `${size} bytes`);
     assert.deepEqual(page.problems, []);
   });
 }

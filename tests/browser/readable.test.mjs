@@ -33,7 +33,6 @@ do:
 let demo, olga;
 before(async () => {
   demo = await Demo.start();
-  await demo.declare(RESOURCES);
   olga = await demo.as("olga", { locale: "en-US" });
 });
 after(() => demo?.stop());
@@ -43,7 +42,19 @@ async function read(page, address) {
   return page.innerText("main");
 }
 
+// First, because the others add a monitor, an entry and a policy with problems.
+test("without a history, the demo has no problem, and the links of its start page work", async () => {
+  await demo.assertCalm();
+  const page = await demo.page();
+  await page.goto(demo.address);
+  const paths = await page.locator("a[href^='/seat/']").evaluateAll((links) => links.map((link) => link.getAttribute("href")));
+  assert.ok(paths.length > 5);
+  for (const path of paths) assert.equal((await page.request.get(demo.address + path)).status(), 200, String(path));
+  await page.context().close();
+});
+
 test("a monitor whose readings are elsewhere names the building to ask, and its form the titles of buildings", async () => {
+  await demo.declare(RESOURCES);
   assert.match(await read(olga, "/monitors/plant/cold-store"), /Use the gateway of: Plant/);
   assert.equal(await olga.locator("main .banner.bad").count(), 0);
   await screenshot(olga, "readable-monitor");

@@ -1,16 +1,16 @@
-// Every page on a phone and on a desktop, light and dark, in English and German: no accessibility problem, small, and quick. The screenshots
-// are for people to look at.
+// Every page on a phone and on a desktop, light and dark, in English and German: no accessibility problem, small, and quick.
 
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { after, before, test } from "node:test";
+import { launch } from "./browser.mjs";
 import { until } from "./demo.mjs";
 import { FurnishedDemo, WAIT_TIME_MAX } from "./furnished-demo.mjs";
 import { Reader } from "./reader.mjs";
+import { screenshot } from "./screenshot.mjs";
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
-const FOLDER = new URL("../../target/screenshots/", import.meta.url).pathname;
 const PAGE_LEN_MAX = 100_000;
 const DESKTOP = { width: 1280, height: 860 };
 const PHONE = { width: 390, height: 844 };
@@ -42,10 +42,16 @@ const WANTED = new RegExp(process.env.PAGES ?? ".");
 // These load an editor, the cards of the builder, or a diagram.
 const HAS_PICTURE = /^\/flows\/(edit|settings|instances\/RUN)/;
 
+// The size of a page counts what the gateway sends for its scripts and styles.
+class MeasuredDemo extends FurnishedDemo {
+  launch() {
+    return launch({ asksForFiles: true });
+  }
+}
+
 let demo, ids;
 before(async () => {
-  mkdirSync(FOLDER, { recursive: true });
-  demo = await FurnishedDemo.start();
+  demo = await MeasuredDemo.start();
   await demo.furnish();
   await demo.api("/flows/spalla/group-visit/settings", { starters: ["host"] });
   const visit = await until("a visitor", async () => (await demo.api("/visits")).data.find((visit) => visit.state === "inside"), WAIT_TIME_MAX);
@@ -123,10 +129,21 @@ function tightLabels() {
   return [...document.querySelectorAll(":is(button, .button):not(.plain, .switch)")].filter(isTight).map((button) => button.textContent.trim());
 }
 
+// Runs in the page: ends when scripts have reacted to a new size or colour scheme.
+function nextFrame() {
+  return new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));
+}
+
+// Runs in the page. The whole result of axe takes long to leave the browser, and its selectors take long to compute.
+async function findViolations(runOnly) {
+  const { violations } = await axe.run(document, { runOnly, resultTypes: ["violations"], selectors: false });
+  return violations.map(({ id, nodes }) => `${id}: ${nodes.slice(0, 3).map((node) => node.html.slice(0, 150)).join(" | ")}`);
+}
+
 async function check(page, name, rules) {
-  await page.screenshot({ path: `${FOLDER}${name}.png`, fullPage: true, animations: "disabled" });
-  const found = rules ? await page.evaluate((runOnly) => axe.run(document, { runOnly, resultTypes: ["violations"] }), rules) : { violations: [] };
-  const violations = found.violations.map(({ id, nodes }) => `${name}: ${id}: ${nodes.slice(0, 3).map((node) => node.html.slice(0, 150)).join(" | ")}`);
+  await page.evaluate(nextFrame);
+  await screenshot(page, name);
+  const violations = rules ? (await page.evaluate(findViolations, rules)).map((violation) => `${name}: ${violation}`) : [];
   violations.push(...(await page.evaluate(tightLabels)).map((label) => `${name}: no room around "${label}"`));
   const isTooWide = (await page.evaluate("document.documentElement.scrollWidth")) > page.viewportSize().width;
   return isTooWide ? [...violations, `${name}: wider than the screen`] : violations;
@@ -141,13 +158,14 @@ async function checkViews(page, devtools, address, name) {
     const [path, opened] = address.split("#");
     const response = await page.open(path);
     assert.ok(response.ok(), `${address}: ${response.status()}`);
+    await page.waitForFunction(() => !document.querySelector(":is(flow-builder, flow-settings)[aria-busy]"));
     if (opened) await OPENERS[opened](page);
   };
   await page.setViewportSize(DESKTOP);
   await open("en");
   const size = await page.evaluate(loadedBytes);
   // The policy of the pages forbids scripts of others, so axe runs outside of it.
-  await page.evaluate(`(() => { ${AXE}; })()`);
+  await devtools.send("Runtime.evaluate", { expression: `${AXE}; null` });
   const violations = await check(page, `${name}-desktop`, WCAG);
   await page.emulateMedia({ colorScheme: "dark" });
   violations.push(...(await check(page, `${name}-dark`, ["color-contrast", "link-in-text-block"])));
@@ -208,7 +226,8 @@ test("a new alarm neither covers nor moves a control of the console", async () =
   const earlier = await controls();
   await demo.alarm();
   await page.locator(".alarm-bar").waitFor();
-  await page.screenshot({ path: `${FOLDER}new-alarm.png` });
+  await page.evaluate(nextFrame);
+  await screenshot(page, "new-alarm", { fullPage: false });
   const later = await controls();
   await page.context().close();
   assert.deepEqual([later, later.map(({ isFree }) => isFree)], [earlier, [true, true]]);

@@ -6,23 +6,24 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { BROWSER, confirmEffects, Demo, PROGRAM, until } from "./demo.mjs";
+import { collectProblems, launch, newPage } from "./browser.mjs";
+import { PROGRAM, until } from "./demo.mjs";
 import { freePorts } from "./ports.mjs";
 
 export class Gateway {
-  // The machine runs in UTC, so the building `soho` has no time zone.
-  static async start() {
+  // The machine runs in UTC, so the building `soho` has no time zone. `env`: settings, such as `SPALLA_API__URL`.
+  static async start(env = {}) {
     const gateway = new Gateway();
     gateway.folder = mkdtempSync(join(tmpdir(), "spalla-browser-"));
     const first = await freePorts(3);
     gateway.address = `http://127.0.0.1:${first + 2}`;
     execFileSync(PROGRAM, ["init", join(gateway.folder, "mesh"), "--site", "soho", "--ports", [0, 1, 2].map((offset) => first + offset).join()]);
     const config = join(gateway.folder, "mesh/soho/spalla.toml");
-    gateway.process = spawn(PROGRAM, ["run", "--config", config], { stdio: "ignore", env: { ...process.env, TZ: "UTC" } });
+    gateway.process = spawn(PROGRAM, ["run", "--config", config], { stdio: "ignore", env: { ...process.env, TZ: "UTC", ...env } });
     gateway.ended = new Promise((resolve) => gateway.process.on("exit", resolve));
     try {
       await until("the gateway starts", () => gateway.api("/apply", "{ kind: person, id: olga@example.com, name: Olga, roles: [ operator ] }"), 60_000);
-      gateway.browser = await Demo.launch();
+      gateway.browser = await launch();
     } catch (error) {
       await gateway.stop();
       throw error;
@@ -48,11 +49,12 @@ export class Gateway {
     return answer.data;
   }
 
-  // A browser without a login.
+  // A browser without a login. `page.problems` collects errors of scripts and violations of the content policy.
   async page(options = {}) {
-    const context = await this.browser.newContext({ ...BROWSER, baseURL: this.address, ...options });
-    await confirmEffects(context);
-    return context.newPage();
+    const page = await newPage(this.browser, { baseURL: this.address, ...options });
+    page.problems = [];
+    collectProblems(page, page.problems);
+    return page;
   }
 
   async as(person, options) {

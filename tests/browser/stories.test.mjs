@@ -2,13 +2,13 @@
 // With WRITE_DOCS=1, it writes the pictures of the README.
 
 import assert from "node:assert/strict";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { statSync, writeFileSync } from "node:fs";
 import { after, before, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { Demo, until } from "./demo.mjs";
 import { animate, withPalette } from "./palette-png.mjs";
-import { screenshot } from "./screenshot.mjs";
+import { screenshot, TAKES_SCREENSHOTS, WRITES_DOCS } from "./screenshot.mjs";
 
 /** @typedef {import("playwright-core").Page} Page */
 
@@ -41,13 +41,13 @@ after(() => demo?.stop());
 
 /**
  * @param {string} name
- * @param {Buffer} file
+ * @param {() => Promise<Buffer>} draw Is called only with `WRITE_DOCS=1`.
  */
-function writePicture(name, file) {
-  assert.ok(file.length < PICTURE_SIZE_MAX, `${name} has ${file.length} bytes`);
-  if (!process.env.WRITE_DOCS) return;
-  mkdirSync(IMAGES, { recursive: true });
-  writeFileSync(new URL(`${name}.png`, IMAGES), file);
+async function writePicture(name, draw) {
+  const file = new URL(`${name}.png`, IMAGES);
+  if (WRITES_DOCS) writeFileSync(file, await draw());
+  const { size } = statSync(file);
+  assert.ok(size < PICTURE_SIZE_MAX, `${name} has ${size} bytes`);
 }
 
 /** @param {string} link Its words on the start page. */
@@ -82,15 +82,6 @@ async function play(page, afterStep) {
 /** @param {string} path */
 const readAtPlant = async (path) => (await demo.api(path, undefined, undefined, ["plant"])).data;
 
-async function assertCalm() {
-  // The demo has no say in how full the disk of this machine is.
-  const problems = async () => (await demo.api("/problems")).data.filter((/** @type {{kind: string}} */ { kind }) => kind !== "disk-low");
-  await until("no problem stands", async () => (await problems()).length === 0, STEP_TIME_MAX).catch(() => {});
-  assert.deepEqual(await problems(), []);
-  assert.deepEqual((await demo.api("/emergencies")).data, []);
-  assert.deepEqual((await demo.api("/work-items?form=alarm")).data, []);
-}
-
 test("a page that was opened during the start becomes the start page", async () => {
   await early.getByRole("link", { name: "Follow a visitor" }).waitFor();
   await early.context().close();
@@ -108,7 +99,8 @@ test("the cold store has a month without gaps, and one excursion where its curve
   const page = await demo.page();
   await page.goto(`${demo.address}/seat/olga@plant?/monitors/plant/cold-store`);
   await page.getByRole("link", { name: "30 days" }).click();
-  await sleep(SETTLE_TIME);
+  await page.waitForURL(/days=30/);
+  if (TAKES_SCREENSHOTS) await sleep(SETTLE_TIME);
   await screenshot(page, "demo-cold-store");
   await page.context().close();
 });
@@ -122,7 +114,7 @@ test("the company has a month of history that verifies, and no problem", async (
   const mailbox = await demo.page();
   await mailbox.goto(`${demo.address}/mailbox.html`);
   await mailbox.locator("summary", { hasText: "@example." }).first().waitFor();
-  await assertCalm();
+  await demo.assertCalm();
 });
 
 test("a visitor parks, enters and leaves while her building is cut off, and can come again", async () => {
@@ -130,9 +122,10 @@ test("a visitor parks, enters and leaves while her building is cut off, and can 
   /** @type {{file: Buffer, seconds: number}[]} */
   const frames = [];
   const strip = await play(page, async (step) => {
+    if (step === "leave") assert.ok((await demo.state()).buildings.hq.is_cut_off);
+    if (!WRITES_DOCS) return;
     await sleep(SETTLE_TIME);
     frames.push({ file: await page.screenshot(), seconds: step === "proof" ? 5 : 2.5 });
-    if (step === "leave") assert.ok((await demo.state()).buildings.hq.is_cut_off);
   });
   const doors = ["Car park barrier", "Turnstile 1", "Stairs (Hikvision)", "Meeting room Orion", "Turnstile 2"];
   assert.deepEqual(strip.filter((entry) => entry.endsWith(": opened")), doors.map((door) => `${door}: opened`));
@@ -140,9 +133,9 @@ test("a visitor parks, enters and leaves while her building is cut off, and can 
   const visit = await demo.api(`/visits/${(await demo.story("visitor")).view.visit.id}`);
   assert.deepEqual([visit.data.state, visit.data.journey.pass], ["gone", null]);
   assert.match(await page.innerText(".proof b"), new RegExp(`^${visit.steps.length} steps, 5 systems`));
-  writePicture("visit-cut-off", animate(frames));
+  await writePicture("visit-cut-off", async () => animate(frames));
   assert.deepEqual((await play(page)).toSorted(), strip.toSorted());
-  await assertCalm();
+  await demo.assertCalm();
   await page.context().close();
 });
 
@@ -152,7 +145,7 @@ test("a lorry goes through camera, scale, ERP and ticket", async () => {
   const answers = ["ERP system: has the order", "ERP system: booked the goods", "Service desk: opened a ticket"];
   for (const entry of [...answers, "Goods gate, in: opened", "Goods gate, out: opened"]) assert.ok(strip.includes(entry), String(strip));
   assert.deepEqual((await play(page)).toSorted(), strip.toSorted());
-  await assertCalm();
+  await demo.assertCalm();
   await page.context().close();
 });
 
@@ -171,7 +164,7 @@ test("a lorry that is abandoned at any step leaves no driver inside, no dock tak
     await until("nothing is left", async () => isDeepStrictEqual(await left(), atFirst)).catch(() => {});
     assert.deepEqual(await left(), atFirst, last);
   }
-  await assertCalm();
+  await demo.assertCalm();
 });
 
 test("a fire releases the doors, and ends with a roll call and the all-clear", async () => {
@@ -180,7 +173,7 @@ test("a fire releases the doors, and ends with a roll call and the all-clear", a
   for (const entry of ["Office: released", "Office: locked again"]) assert.ok(strip.includes(entry), String(strip));
   assert.equal((await play(page)).length, strip.length);
   assert.equal((await demo.api("/muster/plant")).data.started_at, null);
-  await assertCalm();
+  await demo.assertCalm();
   await page.context().close();
 });
 
@@ -195,15 +188,17 @@ test("the owner of a process adds a step in the builder, and the next entry has 
   const form = page.locator(".builder-panel");
   await form.getByLabel("What to do", { exact: true }).fill("Take a photo of the damage");
   await form.getByLabel("Who", { exact: true }).selectOption({ label: "Workshop" });
-  await sleep(SETTLE_TIME);
-  await page.locator(".flow-bar").evaluate((bar) => scrollBy(0, bar.getBoundingClientRect().top - 16));
-  writePicture("process-builder", withPalette(await page.screenshot()));
+  await writePicture("process-builder", async () => {
+    await sleep(SETTLE_TIME);
+    await page.locator(".flow-bar").evaluate((bar) => scrollBy(0, bar.getBoundingClientRect().top - 16));
+    return withPalette(await page.screenshot());
+  });
   await page.locator("button[name=deploy]").click();
   await page.waitForURL(/done=flow-deployed/);
 
   const seat = new URL(page.url()).origin;
   await page.goto(`${seat}/registers/repair`);
-  writePicture("process-board", withPalette(await page.screenshot()));
+  await writePicture("process-board", async () => withPalette(await page.screenshot()));
   await page.goto(`${seat}/registers/repair/new?site=hq`);
   await page.getByLabel("Serial number").fill("HO-9000");
   await page.locator("main button.primary").click();
@@ -213,15 +208,4 @@ test("the owner of a process adds a step in the builder, and the next entry has 
 
   await start.goto(demo.address + (await start.getByRole("link", { name: "Change a process" }).getAttribute("href")));
   await start.locator("flow-builder:not([aria-busy])").getByText("Take a photo of the damage").first().waitFor();
-});
-
-test("without a history, the demo has no problem either, and the links of its start page work", async () => {
-  await demo.stop();
-  demo = await Demo.start();
-  await assertCalm();
-  const page = await demo.page();
-  await page.goto(demo.address);
-  const paths = await page.locator("a[href^='/seat/']").evaluateAll((links) => links.map((link) => link.getAttribute("href")));
-  assert.ok(paths.length > 5);
-  for (const path of paths) assert.equal((await page.request.get(demo.address + path)).status(), 200, String(path));
 });

@@ -51,7 +51,6 @@ before(async () => {
   await staff.addRule("Production", ["Night shift", "Lobby"], "Nights");
   assert.match(await staff.addRule("IT on call", ["IT", "Server room", "Lobby"]), /3 people gain access[^]*Ivy Stone\s+Gains: Server room/);
   await page.save("rules");
-  console.log(`set-up of the staff in two countries: ${company.effort.clicks} clicks, ${company.effort.fields} fields`);
 });
 after(() => company?.stop());
 afterEach(() => assert.deepEqual(company.problems.splice(0), []));

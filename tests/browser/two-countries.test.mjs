@@ -39,7 +39,6 @@ before(async () => {
   await company.receiveAt("pune", {
     entrances: ["pune/lobby"], rooms: ["pune/banyan"], car_park: ["pune/barrier"], parking_spaces: "P7\nP8", barrier_before_check_in: true, id_check: "reception",
   });
-  console.log(`set-up of two countries: ${company.effort.clicks} clicks, ${company.effort.fields} fields`);
 });
 after(() => company?.stop());
 afterEach(() => assert.deepEqual(company.problems.splice(0), []));

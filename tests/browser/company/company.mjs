@@ -1,4 +1,5 @@
 // A company that has nothing but the program: `spalla init` and `spalla run` in an empty folder, and people who use the pages.
+// The forms of the set-up that all companies share are sent over HTTP; setup.test.mjs and journeys.test.mjs fill them in in the browser.
 
 import assert from "node:assert/strict";
 import { execFile, execFileSync, spawn } from "node:child_process";
@@ -7,16 +8,15 @@ import { appendFileSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { BROWSER, confirmEffects, Demo, PROGRAM, until } from "../demo.mjs";
+import { collectProblems, launch, newPage } from "../browser.mjs";
+import { PROGRAM, until } from "../demo.mjs";
 import { freePorts } from "../ports.mjs";
-import { edit } from "../edit.mjs";
-import { postName } from "../posted-name.mjs";
 import { screenshot } from "../screenshot.mjs";
 import { Device } from "./devices.mjs";
+import { press, read, submit, textOf } from "./http.mjs";
 import { Link } from "./link.mjs";
 import { Mailbox } from "./mailbox.mjs";
 import { openSetting } from "./processes.mjs";
-import * as menu from "../menu.mjs";
 
 const PASSWORD = "a long password for the tests";
 export const PHONE = { viewport: { width: 390, height: 844 } };
@@ -61,10 +61,9 @@ export class Company {
       this.launch(site);
     }
     this.mailbox = await Mailbox.start();
-    this.browser = await Demo.launch();
+    this.browser = await launch();
     for (const site of sites) await this.ready(site);
     this.operator = await this.#logIn(setupLink, "olive@operator.example", sites[0]);
-    await this.countEffort(this.operator);
   }
 
   // Adds the clicks and the filled fields of a page to `effort`.
@@ -150,13 +149,12 @@ export class Company {
 
   // A browser of its own, without a login. `page.open` uses the gateway of `site`.
   async page(site, options = {}) {
-    const context = await this.browser.newContext({ ...BROWSER, ...options });
-    await confirmEffects(context);
-    const page = await context.newPage();
-    page.on("pageerror", (error) => this.problems.push(error.message));
-    page.on("console", (message) => message.text().includes("Content Security Policy") && this.problems.push(message.text()));
-    page.on("response", (response) => response.status() === 500 && this.problems.push(`500: ${response.url()}\n${this.pageErrors()}`));
-    page.open = (path) => open(page, this.sites[site].url + path);
+    const page = await newPage(this.browser, options);
+    collectProblems(page, this.problems);
+    page.reportFailure = (address) => this.problems.push(`500: ${address}\n${this.pageErrors()}`);
+    page.on("response", (response) => response.status() === 500 && page.reportFailure(response.url()));
+    page.addressOf = (path) => this.sites[site].url + path;
+    page.open = (path) => open(page, page.addressOf(path));
     page.press = (name, within = page) => within.getByRole("button", { name }).first().click();
     page.follow = (name, within = page) => within.getByRole("link", { name }).first().click();
     page.more = () => page.locator(".visit-menu:not([open]) > summary").first().click();
@@ -200,68 +198,36 @@ export class Company {
     return this.#logIn("/login", person, site, options);
   }
 
-  async #settings(link) {
-    await menu.open(this.operator, "Settings");
-    await this.operator.locator(`main a[href='${link}']`).first().click();
-    await edit(this.operator);
+  async #save(path, values) {
+    const $ = await submit(this.operator, path, values);
+    assert.ok($(".banner.good").length > 0, textOf($("main")));
   }
 
-  async #save(name = "Save") {
-    await this.operator.press(name);
-    await this.operator.locator(".banner.good").first().waitFor();
-  }
-
-  async describe(site, { title, zone, address }) {
-    await this.#settings(`/settings/buildings/${site}`);
-    await this.operator.fill("#title", title);
-    await this.operator.selectOption("#time_zone", zone);
-    await this.operator.fill("#address", address);
-    await this.#save();
+  describe(site, { title, zone, address }) {
+    return this.#save(`/settings/buildings/${site}`, { title, time_zone: zone, address });
   }
 
   async nameAndMail(title, sender) {
-    const page = this.operator;
-    await this.#settings("/settings/organisation");
-    await page.fill("#title", title);
-    await this.#save();
-    await this.#settings("/settings/mail");
-    await page.fill("#host", "127.0.0.1");
-    await page.selectOption("#encryption", "none");
-    await page.fill("#port", String(this.mailbox.port));
-    await page.fill("#sender", sender);
-    await this.#save();
+    await this.#save("/settings/organisation", { title });
+    await this.#save("/settings/mail", { host: "127.0.0.1", encryption: "none", port: String(this.mailbox.port), sender });
   }
 
   // Adds a person, and returns their browser after the first login at the gateway of `site`.
   async hire(site, name, id, role, options) {
-    const page = this.operator;
-    await page.follow("People", page.locator("nav"));
-    await page.follow("New person");
-    for (const [field, value] of Object.entries({ name, id, ...(id.includes("@") && { email: id }) })) await page.fill(`#${field}`, value);
-    for (const one of role.split(", ")) {
-      await page.check(`[name=role][value='${one.split("@")[0]}']`);
-      if (one.includes("@")) await page.check(`[name=limit][value='${one}']`);
-    }
+    const roles = role.split(", ");
+    const values = { name, id, role: roles.map((one) => one.split("@")[0]), limit: roles.filter((one) => one.includes("@")) };
+    if (id.includes("@")) values.email = id;
     // The link on the page is used instead of one by mail.
-    if (await page.locator("[name=invite]").isVisible()) await page.uncheck("[name=invite]");
-    await page.press("Save");
-    const link = page.locator("copy-text input");
-    await page.waitForURL((url) => url.pathname !== "/people/new");
-    if (!(await link.isVisible())) await page.press("Create a login link");
-    return this.#logIn(await link.inputValue(), id, site, options);
+    let $ = await submit(this.operator, "/people/new", { ...values, invite: [] });
+    if ($("copy-text input").length === 0) $ = await press(this.operator, $, "Create a login link");
+    return this.#logIn($("copy-text input").val(), id, site, options);
   }
 
-  async addDevice(id, title, profile, opens) {
-    const [page, [site, name]] = [this.operator, id.split("/")];
-    await menu.open(page, "Devices");
-    await page.follow("New device");
-    if (Object.keys(this.sites).length > 1) await page.selectOption("#site", site);
-    await postName(page, name);
-    await page.fill("#title", title);
-    await page.selectOption("#profile", profile);
-    if (opens) await page.fill("#opens", opens);
-    await page.press("Add the device");
-    const password = await page.locator("dl.facts code").nth(1).textContent();
+  async addDevice(id, title, profile, opens = "") {
+    const [site, name] = id.split("/");
+    const $ = await submit(this.operator, "/devices/new", { title, site, profile, opens }, { name });
+    const password = $("dl.facts code").eq(1).text();
+    assert.ok(password, textOf($("main")));
     this.devices[id] = await until(`${id} connects`, () => Device.connect({ id, profile, password, port: this.sites[site].mqtt }));
   }
 
@@ -273,13 +239,7 @@ export class Company {
   // Fills in the settings of the flow `visitor` for a building. An array ticks boxes.
   async receiveAt(site, values) {
     const page = this.operator;
-    await menu.open(page, "Flows");
-    await page.follow("Ready flows");
-    await page.locator("a[href^='/flows/settings/spalla/visitor']").first().click();
-    await page.waitForURL(/flows\/settings/);
-    // A click would also choose this building for the lists that the operator opens later.
-    const choice = await page.locator(`#building-switch a[data-site='${site}']`).evaluateAll(([link]) => link?.href);
-    if (choice) await page.goto(choice);
+    await page.open(`/flows/settings/spalla/visitor?site=${site}`);
     for (const [name, value] of Object.entries(values)) {
       const field = await openSetting(page, name);
       if (Array.isArray(value) || typeof value === "boolean") for (const one of [value].flat()) await field.and(page.locator(`[value='${one}']`)).check();
@@ -287,7 +247,8 @@ export class Company {
       else await field.fill(value);
     }
     await page.save(`settings-${site}`);
-    await this.#save();
+    await page.press("Save");
+    await page.locator(".banner.good").first().waitFor();
   }
 
   cut(site, isCut = true) {
@@ -334,8 +295,9 @@ async function open(page, address) {
 
 // The names on the roll call of a building.
 export async function rollCall(page, site) {
-  await page.open(`/muster/${site}`);
-  return (await page.locator("li.person .known strong").allTextContents()).sort();
+  const $ = await read(page, `/muster/${site}`);
+  assert.equal($.status, 200, textOf($("main")));
+  return $("li.person .known strong").toArray().map((name) => $(name).text()).sort();
 }
 
 // Fills in a form by the ids of its fields, opening the parts that are folded.

@@ -4,9 +4,22 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { until } from "../demo.mjs";
 import { edit } from "../edit.mjs";
+import { read, textOf } from "./http.mjs";
+
+function assertNoIsoDate(address, text) {
+  assert.doesNotMatch(text, /\b\d{4}-\d\d-\d\d/, `${address} has a date that is not written for its reader`);
+}
 
 async function assertReadable(page) {
-  assert.doesNotMatch(await page.innerText("main"), /\b\d{4}-\d\d-\d\d/, `${page.url()} has a date that is not written for its reader`);
+  assertNoIsoDate(page.url(), await page.innerText("main"));
+}
+
+// Reads a page over HTTP until `find` returns something for it.
+async function readUntil(what, page, path, find) {
+  let $;
+  const isThere = async () => (($ = await read(page, path)), find($));
+  const found = await until(what, isThere).catch((error) => assert.fail(`${error.message}\n${$ && textOf($("main"))}`));
+  return { $, found };
 }
 
 // Presses a button, and waits for the page that confirms it.
@@ -103,10 +116,19 @@ export async function addEntry(page, register, values) {
   return new URL(page.url()).pathname;
 }
 
-// Waits until the page of an entry has this stage or outcome in its heading.
+// Waits until the page of an entry has this stage or outcome in its heading. The browser stays where it is.
 export async function reaches(page, entry, state) {
-  const marks = async () => (await page.open(entry), page.locator(".entry-head .marks").getByText(state, { exact: true }).isVisible());
-  await until(`the entry is at ${state}`, marks).catch(async (error) => assert.fail(`${error.message}\n${await page.innerText("main")}`));
+  const hasState = ($) => $(".entry-head .marks *").toArray().some((mark) => textOf($(mark)) === state);
+  const { $ } = await readUntil(`the entry is at ${state}`, page, entry, hasState);
+  $("details:not([open]) > :not(summary)").remove();
+  assertNoIsoDate($.url, $("main *").contents().toArray().map((node) => node.data ?? "").join(" "));
+}
+
+// Opens the page of an entry when it has this stage or outcome.
+export async function openEntry(page, entry, state) {
+  await reaches(page, entry, state);
+  await page.open(entry);
+  await page.locator(".entry-head .marks").getByText(state, { exact: true }).waitFor();
   await assertReadable(page);
 }
 
@@ -119,8 +141,8 @@ export function values(page) {
 export async function board(page, register) {
   await page.open(`/registers/${register}`);
   await assertReadable(page);
-  const read = (stage) => [stage.querySelector("h2").textContent, [...stage.querySelectorAll(".entry-card > strong")].map((key) => key.textContent)];
-  const stages = await Promise.all((await page.locator("section.stage:not(.is-empty)").all()).map((stage) => stage.evaluate(read)));
+  const keysOf = (stage) => [stage.querySelector("h2").textContent, [...stage.querySelectorAll(".entry-card > strong")].map((key) => key.textContent)];
+  const stages = await Promise.all((await page.locator("section.stage:not(.is-empty)").all()).map((stage) => stage.evaluate(keysOf)));
   return Object.fromEntries(stages);
 }
 
@@ -135,9 +157,9 @@ export async function rows(page) {
 
 // Opens the work item whose title has all these parts.
 export async function openWork(page, ...parts) {
-  const item = parts.reduce((found, hasText) => found.filter({ hasText }), page.locator("#work a.item")).first();
-  const address = async () => (await page.open("/my-work"), item.evaluateAll(([link]) => link?.href));
-  await page.goto(await until(`there is work: ${parts}`, address).catch(async (error) => assert.fail(`${error.message}\n${await page.innerText("main")}`)));
+  const fits = (text) => parts.every((part) => text.toLowerCase().includes(part.toLowerCase()));
+  const link = ($) => $("#work a.item").filter((_, item) => fits(textOf($(item)))).attr("href");
+  await page.open((await readUntil(`there is work: ${parts}`, page, "/my-work", link)).found);
   await assertReadable(page);
 }
 

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { PNG } from "pngjs";
 import { until } from "../demo.mjs";
 import { localTime } from "./company.mjs";
-import { addEntry, check, openWork, reaches, send } from "./processes.mjs";
+import { addEntry, check, openEntry, openWork, reaches, send } from "./processes.mjs";
 
 export const ZONE = "Europe/Berlin";
 export const [CAMERA, SCALE, WAY_IN, WAY_OUT] = ["camera", "weighbridge", "barrier-in", "barrier-out"].map((name) => `plant/${name}`);
@@ -61,6 +61,10 @@ class Lorry {
 
   reaches(state, page = this.yard.stores) {
     return reaches(page, this.entry, state);
+  }
+
+  isShown(state, page = this.yard.stores) {
+    return openEntry(page, this.entry, state);
   }
 
   isSeen(plate = this.plate) {
