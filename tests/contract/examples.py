@@ -42,12 +42,15 @@ def declare(call, folder, control_plane_url):
     call("showConnection", name="tickets")
     call("showPolicy", name="visitors-need-a-host")
     call("showLibraryItem", name="spalla/attendance")
-    call("deployLibraryItem", {"reason": "An example"}, name="spalla/door-open")
-    call("keepLibraryItem", name="spalla/door-open")
+    call("deployLibraryItem", {"reason": "An example"}, name="spalla/excursion")
+    call("keepLibraryItem", name="spalla/excursion")
     call("changeOrganisation", {"title": "Example", "visits_kept_days": 90})
     call("setLogo", LOGO)
     call("removeLogo")
     call("setLogo", LOGO)
+    call("setWelcomePicture", LOGO)
+    call("removeWelcomePicture")
+    call("setWelcomePicture", LOGO)
     call("changeBuilding", {"address": "1 Main Street"}, site="hq")
     call("showBuilding", site="hq")
     call("uploadFloorPicture", LOGO, site="hq")
@@ -98,7 +101,9 @@ def use_access(call):
     call("showOwnPin", login=sam)
     call("chooseOwnPin", {"pin": "830571"}, login=sam)
     card = call("addSpareCard", {"card": "90417"})["id"]
-    call("lendSpareCard", {"person": "sam@example.com", "hours": 8}, id=card)
+    # A spare card replaces a card of the borrower's own.
+    call("applyResources", "{ kind: person, id: finn@example.com, name: Finn Forgetful, cards: [ '90418' ] }")
+    call("lendSpareCard", {"person": "finn@example.com", "hours": 8}, id=card)
     call("listSpareCards")
     call("takeBackSpareCard", id=card)
 
@@ -216,6 +221,8 @@ def use_records(call):
     call("takeRestartTurn")
     call("changeCertificates", {"request": {"purpose": "mesh"}}, node=1)
     call("testPolicies", "{ kind: policy, name: new, applies_to: { actions: [ approval ] }, require: { other_person: true } }", days=1)
+    # Only a mesh without a leader has a promotion to show.
+    call("previewPromotion", expect=409)
     call("inviteGateway", {"site": "plant"})
 
 

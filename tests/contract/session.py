@@ -18,8 +18,8 @@ class Session:
         self.statuses = []
         self.failures = []
 
-    def call(self, operation_id, body=None, /, login=None, **parameters):
-        """Returns `data` of the response, which must be a success. `parameters` are those of the path and of the query."""
+    def call(self, operation_id, body=None, /, login=None, expect=200, **parameters):
+        """Returns `data` of the response, which must have the status `expect`. `parameters` are those of the path and of the query."""
         route, method = self.operations[operation_id]
         operation, token = self.schema[route][method], login or self.server.token
         path = {name: quote(str(value), safe="") for name, value in parameters.items() if f"{{{name}}}" in route}
@@ -31,7 +31,7 @@ class Session:
         raw = {"data": body.encode()} if isinstance(body, str) else {}
         response = case.call(base_url=self.server.url, headers={"Authorization": f"Bearer {token}"}, **raw)
         self.statuses.append((operation_id, response.status_code))
-        if response.status_code != 200:
+        if response.status_code != expect:
             self.failures.append(f"{operation_id} {parameters}: status {response.status_code}: {response.text[:600]}")
             return None
         try:
