@@ -10,6 +10,7 @@
 //! | 2 | the function `visit.update`, which records visits; roll calls; exports in the audit trail; [`EMERGENCIES`] outrank a lockdown; revoked signing keys; policies, and certificates of people; logins of machines without a browser, and with an identity provider; passkeys; connectors, connections and feeds; floor plans, and cameras of doors; skipped log entries; limits of deduplication keys for each kind; deletion of all kinds of resources; the permission `passes`; meshes with more than 64 gateways |
 //! | 3 | settings of flows, `$settings` and `$site`; [`JOURNEYS`] and the watch list; the organisation, addresses of sites, and encrypted secrets; removed flows of the library are remembered longest; flows select devices by what they can do; a `listen` with `foreach` keeps only the events that it needs; a deployed flow keeps its YAML; [`STAGED_DEPLOYS`]; [`STORED_FILES`] |
 //! | 4 | [`PLANS`]; [`TIME_OF_DAY`]; [`PASSAGES`]; [`FIELDS`]; [`BUTTONS`]; [`BUILDING_WORK`]; [`REGISTERS`]; the key `spalla/effects` of flows; a recovery skips the item numbers of all sites; stubs of ended visits; the identity of names; the cases of an erasure |
+//! | 5 | [`OPEN_WORKFLOW`]; a limit for the nesting of data |
 //!
 //! Version 1 is that of the last build without policies, `tests/baseline/1/COMMIT`. Version 2 is that of release 0.1.0,
 //! `tests/baseline/2/COMMIT`. Version 3 is that of release 0.2.0, `tests/baseline/3/COMMIT`. Version 4 is that of release 0.3.0,
@@ -105,6 +106,8 @@ pub const EMERGENCY_PLANS: u32 = 4;
 pub const SEVERAL_CARD_FORMATS: u32 = 4;
 /// The action `UndoCheckIn` of a visit.
 pub const UNDONE_CHECK_INS: u32 = 4;
+/// The versions 1.0.4 and 1.1.0 of the flow language, `then` in a `catch`, and `read` in a `schedule`.
+pub const OPEN_WORKFLOW: u32 = 5;
 
 /// Features that are newer than the baseline: (where, name, version).
 ///
@@ -241,6 +244,8 @@ const INTRODUCED: &[(&str, &str, u32)] = &[
     ("device", "unlocked*", 3),
     ("device", "watched_by", 2),
     ("flow", "details", 3),
+    ("flow", "dsl=1.0.4", 5),
+    ("flow", "dsl=1.1.0", 5),
     ("flow", "grant=urn:ietf:params:oauth:grant-type:jwt-bearer", 2),
     ("flow", "spalla/effects*", 4),
     ("flow", "spalla/input", 3),

@@ -74,12 +74,21 @@ impl<'p> Builder<'p> {
                 break;
             }
             if let TaskKind::Switch(cases) = &task.kind {
-                let (decision, next) = self.switch(traversal, at, task, cases, stop, tail);
-                blocks.push(decision);
-                match next {
-                    Some(next) => at = next,
-                    None => break,
-                }
+                let branches = self.branches_of_switch(traversal.list, at, task, cases);
+                let question = format!("{}?", wording::sentence_case(&task.name));
+                let (branches, next) = self.draw_branches(traversal, branches, stop, tail);
+                blocks.push(Block::Decision { question, branches, reference: task.reference.clone() });
+                let Some(next) = next else { break };
+                at = next;
+                continue;
+            }
+            if let Some(branches) = self.branches_of_try(traversal.list, at, task) {
+                blocks.push(self.block(task, false));
+                let question = format!("Did “{}” fail?", wording::sentence_case(&task.name));
+                let (branches, next) = self.draw_branches(traversal, branches, stop, tail);
+                blocks.push(Block::Decision { question, branches, reference: "".into() });
+                let Some(next) = next else { break };
+                at = next;
                 continue;
             }
             let next = self.next_of(traversal.list, at, &task.then);
@@ -135,21 +144,39 @@ impl<'p> Builder<'p> {
         })
     }
 
-    /// The decision, and the index at which its branches merge. `None` if the branches contain the rest of the list.
-    fn switch(
+    fn branches_of_switch(&self, list: &[TaskId], at: usize, task: &Task, cases: &[Case]) -> Vec<(String, Next)> {
+        let mut branches: Vec<(String, Next)> =
+            cases.iter().map(|case| (wording::lower_words(&case.name), self.next_of(list, at, &case.then))).collect();
+        if cases.iter().all(|case| case.when.is_some()) {
+            branches.push(("otherwise".into(), self.next_of(list, at, &task.then)));
+        }
+        branches
+    }
+
+    /// `None` unless the task is a `try` that continues elsewhere after a caught error.
+    fn branches_of_try(&self, list: &[TaskId], at: usize, task: &Task) -> Option<Vec<(String, Next)>> {
+        let after_error = self.next_of(list, at, task.then_after_catch()?);
+        let after_success = self.next_of(list, at, &task.then);
+        if after_error == after_success {
+            return None;
+        }
+        let after_skip = Next::Task(at + 1);
+        let skips_elsewhere = task.condition.is_some() && after_success != after_skip;
+        let mut branches = vec![("no".to_owned(), after_success), ("yes".to_owned(), after_error)];
+        if skips_elsewhere {
+            branches.push(("skipped".to_owned(), after_skip));
+        }
+        Some(branches)
+    }
+
+    /// The branches of a decision, and the index at which they merge. `None` if they contain the rest of the list.
+    fn draw_branches(
         &self,
         traversal: &mut Traversal,
-        at: usize,
-        task: &Task,
-        cases: &[Case],
+        branches: Vec<(String, Next)>,
         stop: Option<usize>,
         tail: bool,
-    ) -> (Block, Option<usize>) {
-        let mut branches: Vec<(String, Next)> =
-            cases.iter().map(|case| (wording::lower_words(&case.name), self.next_of(traversal.list, at, &case.then))).collect();
-        if cases.iter().all(|case| case.when.is_some()) {
-            branches.push(("otherwise".into(), self.next_of(traversal.list, at, &task.then)));
-        }
+    ) -> (Vec<(String, Block)>, Option<usize>) {
         let merge = self.merge_point(traversal, &branches, stop, tail);
         let mut blocks = Vec::new();
         for (label, next) in branches {
@@ -161,8 +188,7 @@ impl<'p> Builder<'p> {
             };
             blocks.push((label, block));
         }
-        let question = format!("{}?", wording::sentence_case(&task.name));
-        (Block::Decision { question, branches: blocks, reference: task.reference.clone() }, merge.filter(|_| merge != stop))
+        (blocks, merge.filter(|_| merge != stop))
     }
 
     /// The first task that is reachable from all branches that stay in the list.
@@ -187,6 +213,7 @@ impl<'p> Builder<'p> {
             }
             let Some(task) = list.get(at).and_then(|id| self.task(*id)) else { continue };
             let mut thens: Vec<&Then> = vec![&task.then];
+            thens.extend(task.then_after_catch());
             if let TaskKind::Switch(cases) = &task.kind {
                 thens.extend(cases.iter().map(|case| &case.then));
             }
@@ -281,7 +308,7 @@ impl<'p> Builder<'p> {
                 .retry_count_max
                 .map_or("again".to_owned(), |count| if count == 1 { "once more".into() } else { format!("{count} more times") });
             label += &format!(": tries {times}");
-            if !catch.body.is_empty() {
+            if catch.has_handler() {
                 label += ", then";
             }
         }

@@ -37,7 +37,10 @@ fn assert_well_formed(svg: &str) {
 
 #[test]
 fn every_task_is_drawn_once() {
-    for plan in shipped_flows() {
+    let jumps_after_an_error = plan_of_tasks(
+        "  - a: { try: [ { b: { wait: PT1S } } ], catch: { then: d } }\n  - c: { wait: PT1S, then: end }\n  - d: { wait: PT1S }",
+    );
+    for plan in shipped_flows().into_iter().chain([jumps_after_an_error]) {
         let drawn = svg(&plan, None);
         assert_well_formed(&drawn);
         assert_eq!(drawn, svg(&plan, None), "the output is deterministic");

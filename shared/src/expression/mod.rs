@@ -39,9 +39,11 @@ pub const SOURCE_MAX: usize = 4096;
 const FUNCTIONS_MAX: usize = 16 * 1024;
 
 /// A parsed expression. Cheap to clone. Two expressions are equal if their sources are.
-#[derive(Clone)]
+#[derive(Clone, crate::SendSync)]
 pub struct Expression {
     inner: Arc<Inner>,
+    /// See [`Expression::collecting_outputs`].
+    collects_outputs: bool,
 }
 
 struct Inner {
@@ -130,7 +132,13 @@ impl Expression {
         let source = joined.as_deref().unwrap_or(source);
         let parsed = parse::parse_expression(source, prelude::prelude().names())?;
         let inner = Inner { source: source.into(), term: parsed.term, free: parsed.free.into(), semantics: parsed.semantics };
-        Ok(Self { inner: Arc::new(inner) })
+        Ok(Self { inner: Arc::new(inner), collects_outputs: false })
+    }
+
+    /// Lets [`eval`](Self::eval) run to the end, and return several outputs as a list.
+    #[must_use]
+    pub fn collecting_outputs(self) -> Self {
+        Self { collects_outputs: true, ..self }
     }
 
     /// The [`semantics`](Self::semantics) of `text`, or `None` if it is no expression. For ordinary words, this is much faster than the
@@ -174,18 +182,27 @@ impl Expression {
 
     /// Returns all outputs in order. Consumes `budget`, but no more than [`Budget::per_evaluation`].
     pub fn eval_all(&self, input: &Value, variables: &Variables, budget: &mut Budget) -> Result<Vec<Value>, EvalError> {
+        self.eval_outputs(input, variables, budget, DEPTH_MAX)
+    }
+
+    fn eval_outputs(&self, input: &Value, variables: &Variables, budget: &mut Budget, depth_max: usize) -> Result<Vec<Value>, EvalError> {
         let mut outputs = Vec::new();
         self.run(input, variables, budget, Budget::per_evaluation(), &mut |m, value| {
             m.charge_element()?;
-            m.charge_nested(&value, DEPTH_MAX)?;
+            m.charge_nested(&value, depth_max)?;
             outputs.push(value);
             Ok(())
         })?;
         Ok(outputs)
     }
 
-    /// Evaluates up to the first output and returns it, or `null` if there is none.
+    /// Evaluates up to the first output and returns it, or `null` if there is none. See also [`Self::collecting_outputs`].
     pub fn eval(&self, input: &Value, variables: &Variables, budget: &mut Budget) -> Result<Value, EvalError> {
+        if self.collects_outputs {
+            // An output can become an element of the list, which is one more level.
+            let mut outputs = self.eval_outputs(input, variables, budget, DEPTH_MAX - 1)?;
+            return Ok(if outputs.len() > 1 { Value::array(outputs) } else { outputs.pop().unwrap_or_default() });
+        }
         let mut first = None;
         // Labels of the evaluator start at 1, so this one is not in use.
         let first_output = 0;

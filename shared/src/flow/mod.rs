@@ -16,6 +16,7 @@ mod compile;
 mod connection_calls;
 mod diagnostic;
 pub mod document;
+pub mod dsl;
 pub mod effects;
 pub mod input_kinds;
 mod lint;

@@ -4,11 +4,13 @@
 
 mod events;
 mod process;
+mod sharing;
 
 pub use events::{AttributeMatch, Correlation, EventFilter, EventSelection, ReadingChange, Until};
 pub use process::{ARRIVAL, MEASURE, Observer, Process, WAIT};
 
 use super::button::ButtonRole;
+use super::dsl::Dsl;
 use super::effects::Effects;
 use super::settings::SettingsSchema;
 use crate::expression::Expression;
@@ -63,7 +65,7 @@ pub enum Scope {
     Site,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, crate::SendSync)]
 pub struct Plan {
     pub key: FlowKey,
     pub title: Arc<str>,
@@ -71,6 +73,7 @@ pub struct Plan {
     pub hash: Arc<str>,
     /// The semantics version that a mesh needs to run it: the highest of those that introduced what the document uses.
     pub semantics: u32,
+    pub dsl: Dsl,
     pub scope: Scope,
     /// `spalla/sites`: the sites at which a flow with [`Scope::Site`] runs; empty: all sites.
     pub sites: Vec<Arc<str>>,
@@ -101,6 +104,8 @@ pub struct Plan {
     pub output: OutputSpec,
     pub timeout: Option<DurationSpec>,
     pub schedule: Option<Schedule>,
+    /// `schedule.read`: what the input contains for each event that starts the flow.
+    pub schedule_read: ListenRead,
     /// Names under `use.secrets`.
     pub secrets: Vec<Arc<str>>,
     /// All tasks in document order, including those of extensions.
@@ -178,6 +183,14 @@ pub struct Function {
 }
 
 impl Task {
+    /// Where a `try` continues after it has caught an error, if its `catch` states that.
+    pub fn then_after_catch(&self) -> Option<&Then> {
+        match &self.kind {
+            TaskKind::Try(attempt) => attempt.catch.then.as_ref(),
+            _ => None,
+        }
+    }
+
     /// The name and the arguments of the function that it calls.
     pub fn function_call(&self) -> Option<(&str, &Template)> {
         match &self.kind {
@@ -382,6 +395,16 @@ pub enum ListenRead {
     Raw,
 }
 
+impl ListenRead {
+    /// The part of an event that the flow gets. `envelope`: the event as expressions read it.
+    pub fn part_of(self, envelope: &Value) -> Value {
+        match self {
+            Self::Data | Self::Raw => envelope.get("data").cloned().unwrap_or_default(),
+            Self::Envelope => envelope.clone(),
+        }
+    }
+}
+
 #[derive(Clone, Debug)]
 pub struct ForEach {
     pub item: Arc<str>,
@@ -434,6 +457,15 @@ pub struct Catch {
     pub except_when: Option<Expression>,
     pub retry: Option<Retry>,
     pub body: Vec<TaskId>,
+    /// Replaces the `then` of the `try` after a caught error. A target is a sibling of the `try`.
+    pub then: Option<Then>,
+}
+
+impl Catch {
+    /// Whether it does something with an error that it does not retry.
+    pub fn has_handler(&self) -> bool {
+        !self.body.is_empty() || self.then.is_some()
+    }
 }
 
 #[derive(Clone, Debug)]

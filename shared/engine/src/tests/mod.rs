@@ -4,6 +4,7 @@
 mod bookings;
 mod catalog_functions;
 mod config_flows;
+mod data_depth;
 mod document_functions;
 mod error_handling;
 pub mod events;
@@ -12,6 +13,7 @@ mod feeds;
 mod flow_versions;
 mod governance;
 pub(crate) mod harness;
+mod language_versions;
 mod lifecycle_events;
 mod local_time;
 mod lockdown;

@@ -98,6 +98,12 @@ impl Compiler {
                 self.error_on_key("unsupported", &join(pointer, key), format!("{what} cannot have `{key}`"), hint);
             }
         }
+        if fields.get("catch").is_some_and(|catch| catch.get("then").is_some()) {
+            let hint = "a function has no other tasks to jump to; put the `try` around the task that calls the function";
+            let message = format!("the `catch` of {what} cannot have `then`");
+            self.error_on_key("unsupported", &join(&join(pointer, "catch"), "then"), message, hint);
+            return None;
+        }
         let outer = (self.current_function.replace(name.clone()), self.siblings.take());
         let function = Function {
             name: name.clone(),

@@ -1,6 +1,7 @@
 //! Compiles `listen`, `emit` and the event filters of `schedule.on`.
 
 use super::super::diagnostic::Diagnostic;
+use super::super::dsl::{LIFECYCLE_PREFIX, is_renamed_lifecycle_type};
 use super::super::plan::{
     AttributeMatch, Correlation, EventFilter, EventSelection, ForEach, Listen, ListenRead, OutputSpec, ReadingChange, TaskKind, Template,
     Until,
@@ -40,14 +41,19 @@ impl Compiler {
     pub(super) fn listen(&mut self, task: &Object, pointer: &str) -> Option<TaskKind> {
         let at = join(pointer, "listen");
         let fields = self.object(task.get("listen")?, &at, "`listen`", &["to", "read"])?;
-        let read = match fields.get("read").map(|read| self.one_of(read, &join(&at, "read"), "`read`", &["data", "envelope", "raw"])) {
-            Some(Some("envelope")) => ListenRead::Envelope,
-            Some(Some("raw")) => ListenRead::Raw,
-            _ => ListenRead::Data,
-        };
+        let read = fields.get("read").map_or(ListenRead::Data, |read| self.event_part(read, &join(&at, "read")));
         let to = self.required(fields, "to", &at, "`listen`").and_then(|to| self.consume(to, &join(&at, "to"), Consumer::Task));
         let foreach = task.get("foreach").and_then(|foreach| self.foreach(foreach, &join(pointer, "foreach")));
         Some(TaskKind::Listen(Listen { to: to?, read, foreach }))
+    }
+
+    /// The value of `read`.
+    pub(super) fn event_part(&mut self, value: &Value, pointer: &str) -> ListenRead {
+        match self.one_of(value, pointer, "`read`", &["data", "envelope", "raw"]) {
+            Some("envelope") => ListenRead::Envelope,
+            Some("raw") => ListenRead::Raw,
+            _ => ListenRead::Data,
+        }
     }
 
     fn foreach(&mut self, value: &Value, pointer: &str) -> Option<ForEach> {
@@ -184,9 +190,25 @@ impl Compiler {
             self.check_attribute_name(name, &at);
             // The condition of a change is evaluated for each reading, whether or not an instance waits for it.
             let has_instance = consumer != Consumer::Schedule && !(&**name == "data" && is_change(value));
-            all.extend(self.attribute(expected, &at, consumer, has_instance).map(|expected| (name.clone().into(), expected)));
+            let Some(mut expected) = self.attribute(expected, &at, consumer, has_instance) else { continue };
+            if &**name == "type"
+                && let AttributeMatch::Equal(Value::String(kind)) = &mut expected
+            {
+                self.translate_lifecycle_type(kind, &at);
+            }
+            all.push((name.clone().into(), expected));
         }
         all
+    }
+
+    /// Lifecycle events have two names in the specification, and are sent with the older one.
+    fn translate_lifecycle_type(&mut self, kind: &mut Arc<str>, pointer: &str) {
+        if let Some(sent) = self.dsl.sent_lifecycle_type(kind) {
+            *kind = sent.into();
+        } else if is_renamed_lifecycle_type(kind) {
+            let warning = Diagnostic::warning("renamed-type", pointer, "before version 1.0.4, this type matches no lifecycle event");
+            self.diagnostics.push(warning.suggest(format!("write `dsl: '1.1.0'`, or begin the type with `{LIFECYCLE_PREFIX}`")));
+        }
     }
 
     fn check_attribute_name(&mut self, name: &str, pointer: &str) {

@@ -124,7 +124,10 @@ impl Compiler {
             && !has_expression(value)
             && let Err(error) = OAuth2::read_from_flow(value)
         {
-            self.error("bad-value", pointer, format!("{what}: {error}"), "");
+            let has_endpoint = |name: &str| value.get("endpoints").is_some_and(|endpoints| endpoints.get(name).is_some());
+            let has_unused_endpoint = has_endpoint("introspection") || has_endpoint("revocation");
+            let hint = if has_unused_endpoint { "gateways only request tokens; remove `introspection` and `revocation`" } else { "" };
+            self.error("bad-value", pointer, format!("{what}: {error}"), hint);
         }
         Some(Credentials::Inline(self.template(value, pointer)))
     }

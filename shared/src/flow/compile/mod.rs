@@ -20,6 +20,7 @@ pub use template::expression_part;
 mod try_catch;
 
 use super::diagnostic::{Diagnostic, Diagnostics};
+use super::dsl::Dsl;
 use super::plan::{FlowKey, Plan, Task};
 use super::settings::SettingsSchema;
 use crate::value::{DEPTH_MAX, Value};
@@ -96,6 +97,7 @@ struct Compiler {
     inlined_size: usize,
     /// The highest semantics version that a feature of the document needs.
     semantics: u32,
+    dsl: Dsl,
     key: Option<FlowKey>,
     settings: SettingsSchema,
     /// Also those of settings with an error.

@@ -74,8 +74,10 @@ impl Compiler {
         for id in ids {
             let Some(Some(task)) = self.tasks.get_mut(*id as usize) else { continue };
             resolve(&mut task.then);
-            if let TaskKind::Switch(cases) = &mut task.kind {
-                cases.iter_mut().for_each(|case| resolve(&mut case.then));
+            match &mut task.kind {
+                TaskKind::Switch(cases) => cases.iter_mut().for_each(|case| resolve(&mut case.then)),
+                TaskKind::Try(attempt) => attempt.catch.then.iter_mut().for_each(resolve),
+                _ => {}
             }
         }
     }

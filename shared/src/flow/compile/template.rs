@@ -2,10 +2,12 @@
 //! for expressions (`if`, `when`, `as`, …) also accept them without `${ }`.
 
 use super::super::diagnostic::Diagnostic;
+use super::super::dsl::{LIFECYCLE_PREFIX, has_renamed_type};
 use super::super::plan::Template;
 use super::Compiler;
 use crate::expression::{Expression, SyntaxError};
 use crate::json_pointer::join;
+use crate::problem::STANDARD_TYPE_BASE;
 use crate::suggest;
 use crate::value::Value;
 
@@ -111,7 +113,12 @@ impl Compiler {
             Ok(expression) => {
                 self.semantics = self.semantics.max(expression.semantics());
                 self.check_variables(&expression, pointer, before, source);
-                Some(expression)
+                if has_renamed_type(source) {
+                    let message = "expressions see the types of standard errors and lifecycle events with their older names";
+                    let hint = format!("begin the type with `{STANDARD_TYPE_BASE}` or `{LIFECYCLE_PREFIX}`");
+                    self.diagnostics.push(Diagnostic::warning("renamed-type", pointer, message).suggest(hint));
+                }
+                Some(if self.dsl.collects_outputs() { expression.collecting_outputs() } else { expression })
             }
             Err(error) => {
                 let at = before + error_offset(source, &error);

@@ -198,7 +198,7 @@ fn top_level_keys_are_checked() {
     for (text, code, part) in [
         ("do: [ { a: { set: { x: 1 } } } ]", "missing-key", "`document` is missing"),
         ("document: { dsl: '1.0.3', namespace: n, name: m, version: '1.0.0' }", "missing-key", "`do` is missing"),
-        ("document: { dsl: '0.8', namespace: n, name: m, version: '1.0.0' }\ndo: [ { a: { wait: PT1S } } ]", "unsupported", "1.0.3"),
+        ("document: { dsl: '0.8', namespace: n, name: m, version: '1.0.0' }\ndo: [ { a: { wait: PT1S } } ]", "unsupported", "1.1.0"),
         ("document: { dsl: '1.0.3', namespace: N, name: m, version: '1.0.0' }\ndo: [ { a: { wait: PT1S } } ]", "bad-value", "lower-case"),
         ("document: { dsl: '1.0.3', namespace: n, name: m, version: 1.0 }\ndo: [ { a: { wait: PT1S } } ]", "bad-type", "in quotes"),
         ("document: { dsl: '1.0.3', namespace: n, name: m, version: v1 }\ndo: [ { a: { wait: PT1S } } ]", "bad-value", "semantic"),
@@ -379,4 +379,35 @@ fn oversized_documents_are_rejected_in_bounded_time() {
     assert!(diagnostics(&flow(&nested)).iter().all(Diagnostic::is_error));
     let wide = flow(&(0..2_000).map(|n| format!("  - t{n}: {{ nothing: 1 }}\n")).collect::<String>());
     assert_eq!(diagnostics(&wide).len(), 200);
+}
+
+#[test]
+fn the_additions_of_newer_language_versions_are_checked() {
+    let attempt = |catch: &str| format!("{{ try: [ {{ b: {{ wait: PT1S }} }} ], catch: {catch} }}");
+    let jumps =
+        |catch: &str| format!("do: [ {{ a: {} }}, {{ c: {{ wait: PT1S, then: end }} }}, {{ d: {{ wait: PT1S }} }} ]", attempt(catch));
+    let scheduled = |schedule: &str| format!("schedule: {schedule}\ndo: [ {{ a: {{ wait: PT1S }} }} ]");
+    let renamed = "{ on: { one: { with: { type: org.open-workflow-specification.task.faulted.v1 } } }, read: data }";
+    let compared = "{ when: '$error.type == \"https://open-workflow-specification.org/spec/1.0.0/errors/timeout\"', then: d }";
+    let in_function = format!("use: {{ functions: {{ f: {} }} }}\ndo: [ {{ a: {{ call: f }} }} ]", attempt("{ then: end }"));
+    for (dsl, fields, expected) in [
+        ("1.1.0", jumps("{ then: d }"), ""),
+        ("1.1.0", jumps("{ then: end }"), "unreachable-task"),
+        ("1.1.0", jumps("{ then: continue }"), "swallowed-error unreachable-task"),
+        ("1.1.0", jumps("{ then: b }"), "unknown-target"),
+        ("1.1.0", jumps(compared), "renamed-type"),
+        ("1.1.0", in_function, "unsupported"),
+        ("1.1.0", scheduled("{ every: PT1M, read: data }"), "bad-value"),
+        ("1.1.0", scheduled("{ on: { one: { with: { type: x } } } }"), "unstated-read"),
+        ("1.0.3", scheduled("{ on: { one: { with: { type: x } } } }"), ""),
+        ("1.1.0", scheduled(renamed), ""),
+        ("1.0.3", scheduled(renamed), "renamed-type"),
+        ("1.0.4", "do: [ { a: { for: { in: [ 1, { b: 2 } ] }, do: [ { b: { wait: PT1S } } ] } } ]".to_owned(), ""),
+        ("1.2.0", jumps("{ then: d }"), "unsupported"),
+    ] {
+        let text = format!("document: {{ dsl: '{dsl}', namespace: n, name: m, version: '1.0.0' }}\n{fields}");
+        let mut codes: Vec<String> = diagnostics(&text).iter().map(|found| found.code.to_string()).collect();
+        codes.sort();
+        assert_eq!(codes.join(" "), expected, "{text}");
+    }
 }

@@ -5,6 +5,7 @@ use super::super::plan::{Backoff, Catch, DurationSpec, ErrorSpec, Retry, TaskKin
 use super::Compiler;
 use super::template::{expression_part, has_expression};
 use crate::json_pointer::join;
+use crate::semantics::OPEN_WORKFLOW;
 use crate::suggest;
 use crate::value::{Object, Value};
 use std::sync::Arc;
@@ -29,7 +30,7 @@ impl Compiler {
     }
 
     fn catch(&mut self, value: &Value, pointer: &str) -> Option<Catch> {
-        let fields = self.object(value, pointer, "`catch`", &["errors", "as", "when", "exceptWhen", "retry", "do"])?;
+        let fields = self.object(value, pointer, "`catch`", &["errors", "as", "when", "exceptWhen", "retry", "do", "then"])?;
         let errors = fields.get("errors").map(|errors| self.error_filter(errors, &join(pointer, "errors"))).unwrap_or_default();
         let as_ = self.variable_name(fields.get("as"), &join(pointer, "as"), "error");
         let depth = self.scope.len();
@@ -39,7 +40,11 @@ impl Compiler {
         let retry = fields.get("retry").and_then(|retry| self.retry(retry, &join(pointer, "retry")));
         let body = fields.get("do").map(|body| self.task_list(body, &join(pointer, "do"), "`do`")).unwrap_or_default();
         self.scope.truncate(depth);
-        Some(Catch { errors, as_, when, except_when, retry, body })
+        let then = fields.get("then").map(|then| self.then(Some(then), &join(pointer, "then")));
+        if then.is_some() {
+            self.semantics = self.semantics.max(OPEN_WORKFLOW);
+        }
+        Some(Catch { errors, as_, when, except_when, retry, body, then })
     }
 
     fn error_filter(&mut self, value: &Value, pointer: &str) -> Vec<(Arc<str>, Value)> {

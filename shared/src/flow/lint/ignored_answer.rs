@@ -58,10 +58,17 @@ fn is_ignored(plan: &Plan, asking: &Task) -> bool {
             }
         }
         match parent {
+            Some(parent) if leaves_by_catch(parent, current) => return false,
             Some(parent) => current = parent,
             None => return has_acted && plan.output.as_.is_none(),
         }
     }
+}
+
+/// Whether `child` is in a `catch` of `parent` that continues elsewhere.
+fn leaves_by_catch(parent: &Task, child: &Task) -> bool {
+    let TaskKind::Try(attempt) = &parent.kind else { return false };
+    attempt.catch.body.contains(&child.id) && attempt.catch.then.as_ref().is_some_and(|then| *then != Then::Continue)
 }
 
 fn transforms_output(task: &Task) -> bool {
@@ -109,6 +116,7 @@ fn may_read_input(next: &Task) -> bool {
         TaskKind::Switch(cases) => cases.iter().any(|case| matches!(case.then, Then::Task(_))),
         TaskKind::Set(values) => matches!(values, Template::Expression(expression) if !expression.ignores_input()),
         TaskKind::Run(run) => run.input.is_none(),
+        TaskKind::Try(attempt) => matches!(attempt.catch.then, Some(Then::Task(_))),
         _ => false,
     };
     let reads = |(key, value): (&str, &Value)| {

@@ -74,6 +74,11 @@ fn readers(plan: &Plan, skipped: &Task) -> Vec<(String, String)> {
             if let Some(text) = next.definition.get("input").and_then(|input| input.get("from")).and_then(Value::as_str) {
                 found.push((join(&join(&next.reference, "input"), "from"), text.to_owned()));
             }
+            if plan.dsl.tests_raw_input()
+                && let Some(condition) = next.definition.get("if")
+            {
+                collect_expressions(&join(&next.reference, "if"), condition, true, &mut found);
+            }
             continue;
         }
         for key in KEYS_READING_INPUT {

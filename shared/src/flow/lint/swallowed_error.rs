@@ -9,6 +9,7 @@ pub(super) fn run(plan: &Plan, diagnostics: &mut Diagnostics) {
         if let TaskKind::Try(try_catch) = &task.kind
             && try_catch.catch.body.is_empty()
             && try_catch.catch.retry.is_none()
+            && try_catch.catch.then.as_ref().is_none_or(|then| *then == task.then)
         {
             let message = format!("`{}` catches errors and ignores them", task.name);
             let warning = Diagnostic::warning("swallowed-error", join(&task.reference, "catch"), message).on_key();

@@ -54,6 +54,7 @@ fn successors(task: &Task) -> Vec<Then> {
         TaskKind::Raise(_) => Vec::new(),
         _ => vec![task.then.clone()],
     };
+    successors.extend(task.then_after_catch().cloned());
     if task.condition.is_some() {
         successors.push(Then::Continue);
     }

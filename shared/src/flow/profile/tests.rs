@@ -67,6 +67,7 @@ fn valid_documents_match_the_schema() {
         "  - a: { call: 'access.grant:1.0.0@default', with: { credential: '${ .c }', doors: [ '${ .d }', hq/x ] } }",
         "  - a: { call: access.grant, with: '${ . }' }",
         "  - a: { call: resource.releaseAll }",
+        "  - a: { try: [ { b: { wait: PT1S } } ], catch: { then: end } }\nschedule: { on: { one: { with: { type: x } } }, read: data }",
         "  - a: { call: device.command, with: { target: a/b, command: open, ack: { mode: one, within: '${ .w }' }, expires: PT5S } }",
         "  - a: { run: { workflow: { namespace: t, name: n, version: latest }, await: false } }",
         "  - a: { emit: { event: { with: { type: x, data: { y: 1 }, traceid: z } } } }",

@@ -22,6 +22,7 @@ const INPUT_TYPES = {
   person: { type: "string", format: "person" },
 };
 const FROM_EVENT = /^\.\[0\]\.data(?:\.(\w+)|\[(".*")\])$/;
+const FROM_DATA = /^\.\[0\](?:\.(\w+)|\[(".*")\])$/;
 
 /** @param {Form} form */
 export function inputControl(form) {
@@ -70,11 +71,13 @@ function eventValues(form) {
   const { scope } = form;
   const all = form.bindMain(["input", "from"], word("input-from-event"));
   if (all.value !== undefined && !isObject(all.value)) return labelled(all, line(all, { isCode: true }));
+  const readsData = ["data", "raw"].includes(scope.flow.schedule.read);
+  const [pattern, data] = readsData ? [FROM_DATA, ".[0]"] : [FROM_EVENT, ".[0].data"];
   const rows = scope.fields().filter(({ formula }) => !formula).map(({ name }) => {
     const one = form.bindMain(["input", "from", name], scope.fieldTitle(name));
-    const found = FROM_EVENT.exec(sourceOf(String(one.value)));
+    const found = pattern.exec(sourceOf(String(one.value)));
     if (one.value !== undefined && !found) return labelled(one, line(one, { isCode: true }));
-    const write = (/** @type {string | undefined} */ typed) => one.write(typed && `\${ .[0].data${accessOf(typed)} }`, true);
+    const write = (/** @type {string | undefined} */ typed) => one.write(typed && `\${ ${data}${accessOf(typed)} }`, true);
     return labelled(one, line({ ...one, value: found?.[1] ?? (found && readConstant(found[2])), write }));
   });
   return grouped(all.label, make("p", { class: "hint" }, word("input-from-event-hint")), make("div", { class: "results-to-fields" }, ...rows));

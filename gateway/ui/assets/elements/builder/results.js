@@ -94,6 +94,7 @@ function earlierSteps(step, scope) {
 function leadsTo(step, next) {
   const cases = readCases(step.task);
   const targets = [...cases.map(({ then }) => then), ...(cases.some(({ when }) => when === undefined) ? [] : [step.task.then ?? "continue"])];
+  if (step.handler?.then !== undefined) targets.push(step.handler.then);
   return step.task.if !== undefined || targets.includes("continue") || targets.includes(next.name);
 }
 

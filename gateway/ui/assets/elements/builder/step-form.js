@@ -77,6 +77,7 @@ export class Form {
       isListed && (kind !== "switch" || step.task.if !== undefined) && conditionControl(condition, scope, scope.references(step), word("always"), operators),
       !["switch", "wait", "set", "raise", "emit"].includes(kind) && this.#timeLimit(),
       kind === "call" && this.#failure(),
+      step.handler?.then !== undefined && this.#then(this.#bind("catch-then", word("if-it-fails"), (one) => [...one.path, "catch", "then"])),
       step.action !== "refuse" && step.task.then !== undefined && this.#then(this.#bind("then", word("then"), (one) => [...one.path, "then"])),
       folded("source", word("source"), this.#source()),
     ];

@@ -128,7 +128,9 @@ export function allCards(flow) {
 function unwrap(task) {
   const key = "try" in task ? "try" : "do";
   const items = namedTasks(task[key]);
-  if ("for" in task || items.length === 0) return null;
+  // A form could move the `catch` into another list, where its `then` has another meaning.
+  const jumps = [task, ...items.map(([, item]) => item)].some((one) => one.catch?.then !== undefined);
+  if ("for" in task || items.length === 0 || jumps) return null;
   const plain = readCall(items, [key]);
   if (plain) return key === "try" || items.length > 1 ? { ...plain, tryPath: [], onNo: undefined } : null;
   const [[firstName, first], [lastName, last]] = [items[0], items[items.length - 1]];

@@ -177,6 +177,7 @@ export function notesOf(step, scope) {
     ...(step.task.if === undefined ? [] : [word("only-if-note", { condition: conditionInWords(step.task.if, scope) })]),
     ...jumps,
     ...(outcome ? [`${noTitle(step, scope)} → ${outcome}`] : []),
+    ...(step.handler?.then === undefined ? [] : [`${word("if-it-fails")} → ${targetTitle(step.handler.then, step, scope)}`]),
     ...(step.task.then === undefined || step.action === "refuse" ? [] : [`→ ${targetTitle(step.task.then, step, scope)}`]),
   ];
 }

@@ -1,7 +1,8 @@
 //! Evaluates expressions and templates with the runtime arguments of the current task, within the budget of the log entry.
 
 use super::{Cursor, Interpreter, PAYLOAD_SIZE_MAX, VALUE_SIZE_MAX};
-use crate::core::local_time;
+use crate::core::{data_depth, local_time};
+use crate::legacy::Rules;
 use crate::state::State;
 use crate::state::instance::{Frame, TaskProgress, Token};
 use spalla_shared::event::{Event, OwnEvent};
@@ -40,7 +41,14 @@ impl Interpreter<'_, '_> {
         input: &Value,
         extra: &[(&str, Value)],
     ) -> Result<bool, Problem> {
-        Ok(self.evaluate(cursor, expression, input, extra)?.is_truthy())
+        let value = self.evaluate(cursor, expression, input, extra)?;
+        // Several outputs become a list, which jq counts as true even if each of them is false.
+        if cursor.plan.dsl.collects_outputs() && value.as_array().is_some() {
+            let source: String = expression.source().chars().take(200).collect();
+            let detail = format!("the condition `{source}` returns a list or several values; use `any`, `all` or `length > 0`");
+            return Err(Problem::standard("expression", 400, detail));
+        }
+        Ok(value.is_truthy())
     }
 
     /// Evaluates the expressions in a template. The recursion is bounded by the nesting depth of the document.
@@ -70,7 +78,7 @@ impl Interpreter<'_, '_> {
     /// [`Self::evaluate_template`] for arguments: rejects a result larger than [`PAYLOAD_SIZE_MAX`].
     pub fn evaluate_arguments(&mut self, cursor: &Cursor, template: &Template, input: &Value) -> Result<Value, Problem> {
         let value = self.evaluate_template(cursor, template, input, &[])?;
-        check_size(&value, PAYLOAD_SIZE_MAX, "arguments")?;
+        check_size(self.context.state.rules(), &value, PAYLOAD_SIZE_MAX, "arguments")?;
         Ok(value)
     }
 
@@ -97,8 +105,9 @@ pub(super) fn preview(value: &Value) -> String {
     value.to_json().chars().take(80).collect()
 }
 
-/// Fails if the value is larger than `size_max` bytes. `what` names the value in the error.
-pub fn check_size(value: &Value, size_max: usize, what: &str) -> Result<(), Problem> {
+/// Fails if the value is larger than `size_max` bytes, or nested too deeply. `what` names the value in the error.
+pub fn check_size(rules: Rules, value: &Value, size_max: usize, what: &str) -> Result<(), Problem> {
+    data_depth::check(rules, value, what).map_err(|detail| Problem::standard("validation", 400, detail))?;
     let size = value.size();
     if size > size_max {
         return Err(Problem::standard("validation", 400, format!("{what} too large: {size} bytes, at most {size_max} are allowed")));
@@ -107,8 +116,8 @@ pub fn check_size(value: &Value, size_max: usize, what: &str) -> Result<(), Prob
 }
 
 /// Checks the size of a task's data, and its schema if there is one.
-pub(super) fn check_value(value: &Value, schema: Option<&Schema>, what: &str) -> Result<(), Problem> {
-    check_size(value, VALUE_SIZE_MAX, what)?;
+pub(super) fn check_value(rules: Rules, value: &Value, schema: Option<&Schema>, what: &str) -> Result<(), Problem> {
+    check_size(rules, value, VALUE_SIZE_MAX, what)?;
     let Some(schema) = schema else { return Ok(()) };
     spalla_shared::schema::validate(schema, value).map_err(|violations| {
         let first = violations.first().map(|found| format!("{}: {}", found.pointer, found.message)).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Lifecycle events of the Serverless Workflow specification, for instances and their tasks. Flows can listen to them.
+//! Lifecycle events of the Open Workflow Specification, for instances and their tasks. Flows can listen to them.
 //!
 //! The trace of an instance has every step of every task. The cloud gets events of instances and incidents only: task events would be
 //! most of the uplink traffic.

@@ -82,7 +82,8 @@ fn next_in_version(old: &Plan, position: usize, then: &Then, new: &Plan) -> Opti
             let task = new.task(*new.root.get(known)?)?;
             // A task that was skipped has not followed its `then`. One that has run may be left in another way by the new version.
             let was_skipped = old.task(*old.root.get(position)?)?.then != Then::Continue;
-            (was_skipped || task.then == Then::Continue).then_some(known + 1)
+            let always_continues = task.then == Then::Continue && task.then_after_catch().is_none_or(|then| *then == Then::Continue);
+            (was_skipped || always_continues).then_some(known + 1)
         }
         Then::Exit | Then::End => None,
     }

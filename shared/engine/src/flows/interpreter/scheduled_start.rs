@@ -61,7 +61,8 @@ impl Interpreter<'_, '_> {
             self.starts_total += 1;
             let site = self.context.state.site_of_event(&attributes);
             let lineage = Lineage::of_events(self.context.state, &events);
-            started.extend(self.start_by_schedule(&flow, Value::array(events), site, lineage, is_late));
+            let input = Value::array(events.iter().map(|event| plan.schedule_read.part_of(event)).collect());
+            started.extend(self.start_by_schedule(&flow, input, site, lineage, is_late));
         }
         started
     }

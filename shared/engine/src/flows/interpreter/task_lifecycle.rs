@@ -64,18 +64,20 @@ impl Interpreter<'_, '_> {
     /// Prepares input, timeout and extensions. Returns false if the task is skipped.
     fn prepare(&mut self, cursor: &mut Cursor, plan: &Plan, task: &Task) -> Result<bool, Problem> {
         let raw = cursor.top().map(|frame| frame.raw_input.clone()).unwrap_or_default();
-        check_value(&raw, task.input.schema.as_ref(), "input")?;
+        let tests_raw_input = plan.dsl.tests_raw_input();
+        if tests_raw_input && self.is_skipped(cursor, task, &raw)? {
+            return Ok(false);
+        }
+        check_value(self.context.state.rules(), &raw, task.input.schema.as_ref(), "input")?;
         let input = match &task.input.from {
             Some(from) => self.evaluate_template(cursor, from, &raw, &[])?,
             None => raw,
         };
-        check_size(&input, super::VALUE_SIZE_MAX, "input")?;
+        check_size(self.context.state.rules(), &input, super::VALUE_SIZE_MAX, "input")?;
         if let Some(frame) = cursor.top_mut() {
             frame.input = input.clone();
         }
-        if let Some(condition) = &task.condition
-            && !self.evaluate_condition(cursor, condition, &input, &[])?
-        {
+        if !tests_raw_input && self.is_skipped(cursor, task, &input)? {
             return Ok(false);
         }
         if let Some(timeout) = &task.timeout {
@@ -99,6 +101,11 @@ impl Interpreter<'_, '_> {
             }
         }
         Ok(true)
+    }
+
+    fn is_skipped(&mut self, cursor: &Cursor, task: &Task, input: &Value) -> Result<bool, Problem> {
+        let Some(condition) = &task.condition else { return Ok(false) };
+        Ok(!self.evaluate_condition(cursor, condition, input, &[])?)
     }
 
     /// Starts a timeout for the current task.
@@ -228,7 +235,7 @@ impl Interpreter<'_, '_> {
         if let Some(frame) = cursor.top() {
             crate::flows::policy::record_completed_task(self.context, &cursor.id, &frame.reference);
         }
-        if let Err(problem) = check_size(&value, super::VALUE_SIZE_MAX, "output") {
+        if let Err(problem) = check_size(self.context.state.rules(), &value, super::VALUE_SIZE_MAX, "output") {
             return cursor.fail(problem);
         }
         let value = match self.leave_function(&mut cursor, value) {
@@ -258,6 +265,7 @@ impl Interpreter<'_, '_> {
         self.trace(&cursor, "completed", value_or_size(&output));
         let then = match (&task.kind, cursor.top().and_then(|frame| frame.case)) {
             (TaskKind::Switch(cases), Some(case)) => cases.get(case as usize).map_or(&task.then, |case| &case.then),
+            (TaskKind::Try(attempt), Some(_)) => attempt.catch.then.as_ref().unwrap_or(&task.then),
             _ => &task.then,
         };
         let keep = cursor.token.frames.len().saturating_sub(1);
@@ -276,18 +284,18 @@ impl Interpreter<'_, '_> {
         let output = match &spec.as_ {
             Some(template) => {
                 let output = self.evaluate_template(cursor, template, &raw, &[("output", raw.clone()), (RAW_OUTPUT, raw.clone())])?;
-                check_size(&output, super::VALUE_SIZE_MAX, "output")?;
+                check_size(self.context.state.rules(), &output, super::VALUE_SIZE_MAX, "output")?;
                 output
             }
             None => raw.clone(),
         };
         if spec.schema.is_some() {
-            check_value(&output, spec.schema.as_ref(), "output")?;
+            check_value(self.context.state.rules(), &output, spec.schema.as_ref(), "output")?;
         }
         if let Some(export) = export {
             let context = self.evaluate_template(cursor, &export.as_, &output, &[("output", output.clone()), (RAW_OUTPUT, raw)])?;
-            check_size(&context, CONTEXT_SIZE_MAX, "$context")?;
-            check_value(&context, export.schema.as_ref(), "export")?;
+            check_size(self.context.state.rules(), &context, CONTEXT_SIZE_MAX, "$context")?;
+            check_value(self.context.state.rules(), &context, export.schema.as_ref(), "export")?;
             if let Some(instance) = self.instance_mut(&cursor.id) {
                 instance.context = context;
             }

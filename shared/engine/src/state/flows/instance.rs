@@ -23,7 +23,7 @@ pub const TOKENS_MAX: usize = 1024;
 /// Stack depth of one token. Documents nest up to 128 levels, and each level takes two frames.
 pub const FRAMES_MAX: usize = 512;
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, spalla_shared::SendSync)]
 pub struct Instance {
     pub id: InstanceId,
     pub flow: FlowKey,
@@ -238,7 +238,7 @@ pub struct TaskFrame {
     /// While the task runs a function of the document, `input` is the function's input, and this is the task's own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub caller_input: Option<Box<Value>>,
-    /// The selected case of a `switch`.
+    /// The selected case of a `switch`; 0 once a `catch` with `then` has caught an error.
     pub case: Option<u32>,
     pub progress: TaskProgress,
 }

@@ -5,6 +5,7 @@ use crate::entry_budget::EntryBudget;
 use crate::state::State;
 use crate::version_order;
 use spalla_shared::event::{CHANGED, Event};
+use spalla_shared::flow::dsl::LIFECYCLE_PREFIX;
 use spalla_shared::flow::plan::{AttributeMatch, EventFilter, EventSelection, FlowKey, Plan, Schedule, Scope, TaskKind, Until};
 use spalla_shared::id::SiteId;
 use spalla_shared::value::Value;
@@ -156,9 +157,6 @@ impl State {
         newest.into_values().cloned().collect()
     }
 }
-
-/// Prefix of the lifecycle event types.
-const LIFECYCLE_PREFIX: &str = "io.serverlessworkflow.";
 
 /// Whether `kind` is the type of a lifecycle event.
 pub(crate) fn is_lifecycle_event(kind: &str) -> bool {

@@ -8,7 +8,7 @@ use crate::flows::interpreter::{Cursor, Interpreter, Step, VALUE_SIZE_MAX, check
 use crate::flows::reach;
 use crate::state::instance::{ListenProgress, NextStep, TaskList, TaskProgress, Wait};
 use spalla_shared::expression::Expression;
-use spalla_shared::flow::plan::{EventFilter, EventSelection, Listen, ListenRead, Plan, TaskKind, Until};
+use spalla_shared::flow::plan::{EventFilter, EventSelection, Listen, Plan, TaskKind, Until};
 use spalla_shared::id::InstanceId;
 use spalla_shared::problem::Problem;
 use spalla_shared::small_map::SmallMap;
@@ -89,10 +89,7 @@ impl Interpreter<'_, '_> {
         keys: SmallMap<Arc<str>, Value>,
         attributes: &Value,
     ) -> bool {
-        let item = match listen.read {
-            ListenRead::Data | ListenRead::Raw => attributes.get("data").cloned().unwrap_or_default(),
-            ListenRead::Envelope => attributes.clone(),
-        };
+        let item = listen.read.part_of(attributes);
         trace::record_event(self.context, id, number, frame, attributes);
         let Some(listening) = self.listening_mut(id, number, frame) else { return false };
         listening.keys = keys;
@@ -205,7 +202,7 @@ impl Interpreter<'_, '_> {
     fn check_condition(&mut self, cursor: &mut Cursor, listen: &Listen) -> Result<(), Problem> {
         let Some(TaskProgress::Listen(listening)) = cursor.top().map(|frame| &frame.progress) else { return Ok(()) };
         let received = Value::array(listening.collected.clone());
-        check_size(&received, VALUE_SIZE_MAX, "events")?;
+        check_size(self.context.state.rules(), &received, VALUE_SIZE_MAX, "events")?;
         let Some(condition) = condition_of(listen) else { return Ok(()) };
         if self.evaluate_condition(cursor, condition, &received, &[])?
             && let Some(TaskProgress::Listen(listening)) = cursor.top_mut().map(|frame| &mut frame.progress)

@@ -47,7 +47,7 @@ impl Interpreter<'_, '_> {
         }
         match &catch.retry {
             None => true,
-            Some(retry) => !catch.body.is_empty() || self.next_delay(scope, catch, retry, &error).is_some(),
+            Some(retry) => catch.has_handler() || self.next_delay(scope, catch, retry, &error).is_some(),
         }
     }
 
@@ -64,7 +64,7 @@ impl Interpreter<'_, '_> {
             self.trace(&cursor, "retrying", error);
             return self.delay(cursor, millis, NextStep::Run);
         }
-        if catch.retry.is_some() && catch.body.is_empty() {
+        if catch.retry.is_some() && !catch.has_handler() {
             // Not reached: `catches` has found a retry for the same error in the same log entry.
             return Step::Continue(cursor, NextStep::Fail { problem: Box::new(problem.clone()), raised });
         }
@@ -72,6 +72,10 @@ impl Interpreter<'_, '_> {
         let (task, input) = (frame.task, frame.input.clone());
         if let TaskProgress::Try { caught, .. } = &mut frame.progress {
             *caught = Some(error);
+        }
+        if catch.then.is_some() {
+            // `progress` cannot remember this: the `after` tasks of extensions replace it.
+            frame.case = Some(0);
         }
         self.start_list(cursor, TaskList::Catch(task), input)
     }
