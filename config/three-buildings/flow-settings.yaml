@@ -22,22 +22,3 @@ flow: spalla/evacuate-building
 site: depot
 values:
   fire_wardens: fire-warden-depot
----
-kind: settings
-flow: spalla/sensor-limit
-values:
-  facility_staff: facility
-  managers: facility-manager
----
-kind: settings
-flow: spalla/goods-gate
-site: plant
-values:
-  camera: plant/goods-camera
-  entry_barrier: plant/goods-barrier-in
-  exit_barrier: plant/goods-barrier-out
-  scale: plant/weighbridge
-  docks: goods-docks
-  stores_staff: stores
-  erp_url: http://127.0.0.1:8092/erp
-  fleet_url: http://127.0.0.1:8091/fleet

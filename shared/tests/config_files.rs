@@ -57,7 +57,7 @@ fn every_file_loads_without_warnings_and_names_are_unique() {
     for resource in &all {
         assert!(seen.insert(resource.kind_and_name()), "{:?} is declared twice", resource.kind_and_name());
     }
-    for name in ["visitor", "goods-gate", "evacuation", "evacuate-building", "sensor-limit"] {
+    for name in ["visitor", "lorry", "evacuation", "evacuate-building", "excursion"] {
         assert!(seen.iter().any(|(kind, key)| *kind == "flow" && key.starts_with(&format!("spalla/{name}:"))), "{name}");
     }
     let sites: BTreeSet<_> = all

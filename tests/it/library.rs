@@ -77,7 +77,7 @@ async fn a_new_mesh_has_the_library_and_gets_its_default_flows_once() {
     assert_eq!(node.api.apply(engineer).await.status, 200);
     let eve = node.api.log_in("eve").await;
     assert_eq!(eve.apply("{ kind: device, id: soho/back, profile: tasmota-strike }").await.status, 200, "no permission for profiles");
-    assert_eq!(eve.post("/library/spalla%2Fdoor-open/deploy", &json!({})).await.status, 403);
+    assert_eq!(eve.post("/library/spalla%2Fexcursion/deploy", &json!({})).await.status, 403);
     assert!(page(&eve, "/devices/new", "en", None).await.contains("value=\"zigbee2mqtt-lock\""));
 
     let version = run(node, "library show spalla/open-door")["version"].take();
@@ -185,32 +185,32 @@ async fn each_building_runs_a_flow_with_its_own_settings() {
 async fn a_ready_flow_is_switched_on_for_one_building_and_a_newer_version_keeps_its_settings() {
     let mesh = Mesh::start(PROGRAM, &["soho"]).await;
     let node = &mesh.nodes[0];
-    let old = "document: { dsl: '1.0.3', namespace: spalla, name: door-open, version: '0.9.0' }\ndo: [ { old: { wait: PT1S } } ]";
+    let old = "document: { dsl: '1.0.3', namespace: spalla, name: excursion, version: '0.9.0' }\ndo: [ { old: { wait: PT1S } } ]";
     let others = "{ kind: site, name: annex }\n---\n{ kind: person, id: olga, roles: [ operator ] }";
     assert_eq!(node.api.apply(&format!("{others}\n---\n{old}")).await.status, 200);
     let olga = node.api.log_in("olga").await;
-    page(&olga, "/flows/settings/spalla/connection-lost?site=annex", "en", Some("enabled=on")).await;
-    assert_eq!(run(node, "library show spalla/connection-lost")["sites"], json!(["annex"]));
-    let (second, offer) = ("/flows/settings/spalla/connection-lost?site=soho", "Save, and switch it on at");
+    page(&olga, "/flows/settings/spalla/lost-badge?site=annex", "en", Some("enabled=on")).await;
+    assert_eq!(run(node, "library show spalla/lost-badge")["sites"], json!(["annex"]));
+    let (second, offer) = ("/flows/settings/spalla/lost-badge?site=soho", "Save, and switch it on at");
     assert!(page(&olga, second, "en", None).await.contains(offer), "as for the first building");
     let saved = page(&olga, second, "en", Some("")).await;
     assert!(saved.contains("This flow is off at") && saved.contains(offer), "{saved}");
 
     assert!(run(node, "library deploy spalla/parking")["findings"].to_string().contains("does not start until `entry_camera`"));
-    run(node, "flow settings spalla/door-open --site annex --off");
-    assert!(String::from_utf8_lossy(&node.cli(&["library", "list"]).stdout).contains("spalla/door-open has a newer version"));
-    assert!(String::from_utf8_lossy(&node.cli(&["library", "diff", "spalla/door-open"]).stdout).contains(r#"-   version: "0.9.0""#));
+    run(node, "flow settings spalla/excursion --site annex --off");
+    assert!(String::from_utf8_lossy(&node.cli(&["library", "list"]).stdout).contains("spalla/excursion has a newer version"));
+    assert!(String::from_utf8_lossy(&node.cli(&["library", "diff", "spalla/excursion"]).stdout).contains(r#"-   version: "0.9.0""#));
     assert!(page(&olga, "/flows", "en", None).await.contains("has a newer version"));
-    assert!(page(&olga, "/flows/library/spalla%2Fdoor-open", "en", None).await.contains("class=\"removed\""));
-    assert!(node.api.get("/problems").await.text.contains("/flows/library/spalla%2Fdoor-open"));
-    assert_eq!(run(node, "library keep spalla/door-open")["deployed"], "0.9.0");
+    assert!(page(&olga, "/flows/library/spalla%2Fexcursion", "en", None).await.contains("class=\"removed\""));
+    assert!(node.api.get("/problems").await.text.contains("/flows/library/spalla%2Fexcursion"));
+    assert_eq!(run(node, "library keep spalla/excursion")["deployed"], "0.9.0");
     assert!(!node.api.get("/problems").await.text.contains("newer-flow"));
     assert!(page(&olga, "/flows/library", "en", None).await.contains("Version 0.9.0 is kept"));
-    page(&olga, "/flows/library/spalla%2Fdoor-open", "en", Some("")).await;
-    let updated = run(node, "library show spalla/door-open");
+    page(&olga, "/flows/library/spalla%2Fexcursion", "en", Some("")).await;
+    let updated = run(node, "library show spalla/excursion");
     assert_eq!((&updated["deployed"], &updated["sites"]), (&updated["version"], &json!(["soho"])));
     let outranked = node.api.apply(&old.replace("0.9.0", "0.9.1")).await;
-    assert!(outranked.text.contains("spalla/door-open:0.9.1 is not used"), "{}", outranked.text);
+    assert!(outranked.text.contains("spalla/excursion:0.9.1 is not used"), "{}", outranked.text);
 
     for flow in run(node, "library list --kind flow")["data"].as_array().expect("flows") {
         for (building, language) in [("", "en"), ("?site=soho", "de")] {

@@ -150,22 +150,9 @@ impl Item {
         if let Resource::Flow(flow) = self.resource()? { flow.document.get("document")?.get(key) } else { None }
     }
 
-    /// The ready flow that names this one in its tag `replaces`. The file of this one stays, so that its name keeps working.
-    pub fn successor(&self) -> Option<&'static str> {
-        if self.kind != Kind::Flow {
-            return None;
-        }
-        let replaces = |other: &&Item| {
-            let names = other.head("tags").and_then(|tags| tags.get("replaces")?.as_str());
-            names.is_some_and(|names| names.split(' ').any(|name| name == self.name))
-        };
-        Kind::Flow.items().find(replaces).map(|other| &*other.name)
-    }
-
     /// Whether lists show it to this mesh.
     pub fn is_offered(&self, state: &State) -> bool {
-        let is_replaced = self.successor().is_some() || self.is_replaced_by_plans();
-        !is_replaced || (state.newest_version_of(&self.name).is_some() && !self.is_retired(state))
+        !self.is_replaced_by_plans() || (state.newest_version_of(&self.name).is_some() && !self.is_retired(state))
     }
 
     pub fn is_replaced_by_plans(&self) -> bool {

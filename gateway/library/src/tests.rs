@@ -48,11 +48,9 @@ fn each_file_has_one_valid_resource_with_its_name() {
 }
 
 /// The ready flows that run in the mesh group, each with the reason why it concerns several buildings.
-const OF_SEVERAL_BUILDINGS: [(&str, &str); 7] = [
+const OF_SEVERAL_BUILDINGS: [(&str, &str); 5] = [
     ("access-review", "it reviews the access rules and groups of all buildings"),
     ("booked-visit", "one calendar has the meetings of all buildings; each visit then runs in its own"),
-    ("employee", "it grants access in every building of a department, and changes access groups"),
-    ("employee-change", "it only reports to `employee`"),
     ("evacuate-building", "it releases the doors of a building whose own group has no majority"),
     ("evacuation", "a fire can evacuate several buildings; `fire-release` and `evacuation-message` do the work of each"),
     ("invitation", "it writes to the guest also while the building of the visit is out of reach"),
@@ -99,8 +97,8 @@ fn a_deploy_brings_what_it_refers_to_unless_the_mesh_has_its_own() {
 fn a_flow_that_is_switched_on_for_one_building_is_off_in_the_others() {
     let mut world = World::new(Timestamp(0));
     apply(&mut world, "{ kind: site, name: leeds }\n---\n{ kind: site, name: pune }");
-    apply(&mut world, "{ kind: settings, flow: spalla/door-open, site: pune, enabled: true }");
-    let flow = world.state.current_flow("spalla/door-open").unwrap();
+    apply(&mut world, "{ kind: settings, flow: spalla/excursion, site: pune, enabled: true }");
+    let flow = world.state.current_flow("spalla/excursion").unwrap();
     assert_eq!(["leeds", "pune"].map(|site| world.state.is_switched_on(flow, Some(&site.into()))), [false, true]);
 }
 
@@ -141,17 +139,21 @@ fn a_newer_version_is_offered_until_the_mesh_has_it() {
 }
 
 #[test]
-fn a_replaced_flow_is_offered_only_to_a_mesh_that_has_it() {
-    assert_eq!(items().iter().filter_map(Item::successor).count(), 8);
+fn a_new_mesh_is_offered_all_but_the_flows_that_plans_replace() {
+    let world = World::new(Timestamp(0));
     for item in items() {
-        let mut world = World::new(Timestamp(0));
-        assert_eq!(item.is_offered(&world.state), item.successor().is_none() && !item.is_replaced_by_plans(), "{}", item.name);
-        let Some(successor) = item.successor() else { continue };
-        assert!(Kind::Flow.get(successor).is_some_and(|next| next.successor().is_none()), "{successor} must be a current ready flow");
-        assert!(added(&world.state, &format!("{{ kind: settings, flow: {} }}", item.name)).contains(&item.name), "its name keeps working");
-        apply(&mut world, &flow(&item.name, "0.1.0", ""));
-        assert!(item.is_offered(&world.state), "{}", item.name);
+        assert_eq!(item.is_offered(&world.state), !item.is_replaced_by_plans(), "{}", item.name);
     }
+}
+
+#[test]
+fn a_flow_that_has_left_the_library_is_deployed_from_its_file_and_keeps_its_settings() {
+    let mut world = World::new(Timestamp(0));
+    apply(&mut world, include_str!("../../../tests/baseline/3/config/flows/sensor-limit.yaml"));
+    apply(&mut world, "{ kind: settings, flow: spalla/sensor-limit, values: { limit: 8 } }");
+    assert!(find("spalla/sensor-limit").is_none());
+    let flow = world.state.current_flow("spalla/sensor-limit").unwrap();
+    assert!(world.state.is_switched_on(flow, None));
 }
 
 #[test]

@@ -9,9 +9,12 @@ use std::path::Path;
 /// All distinct expressions, sorted, as (flow, source).
 pub fn of_flows() -> Vec<(String, String)> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../config/flows");
+    let current = std::fs::read_dir(&folder).expect("config/flows").map(|entry| entry.expect("an entry").path());
+    // Meshes still run these flows of an earlier library.
+    let earlier = ["connection-lost", "door-open", "goods-gate", "sensor-limit"]
+        .map(|name| folder.join(format!("../../tests/baseline/3/config/flows/{name}.yaml")));
     let mut found = BTreeSet::new();
-    for entry in std::fs::read_dir(&folder).expect("config/flows") {
-        let path = entry.expect("an entry").path();
+    for path in current.chain(earlier) {
         if path.extension().is_none_or(|extension| extension != "yaml") {
             continue;
         }

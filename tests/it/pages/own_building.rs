@@ -31,7 +31,9 @@ async fn a_building_without_the_mesh_watches_its_sensors_and_warns_its_people() 
     mesh.start_all();
     mesh.wait_ready().await;
     let clinic = &mesh.nodes[1];
-    clinic.api.declare(RESOURCES).await;
+    let watch = include_str!("../../baseline/3/config/flows/sensor-limit.yaml");
+    let watch = watch.replacen("  metadata:\n", "  metadata:\n    spalla/scope: site\n", 1);
+    clinic.api.declare(&format!("{RESOURCES}---\n{watch}")).await;
     let panel = connect(clinic, json!({ "id": "clinic/panel", "profile": "fire-panel" })).await;
     let fridge = connect(clinic, json!({ "id": "clinic/fridge", "profile": "temperature-sensor" })).await;
     let gus = Browser::log_in(&clinic.api, "gus").await;

@@ -86,15 +86,10 @@ pub struct LibraryItem {
     /// The mesh has only older versions.
     pub is_newer: bool,
     /// An operator has decided to keep the older version.
-    #[serde(default)]
     pub is_kept: bool,
-    /// The ready flow that has replaced this one. Lists have a replaced flow only if the mesh has it too.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub successor: Option<String>,
     /// For a flow: the buildings in which it is switched on and has its required settings.
     pub sites: Vec<String>,
     /// For a flow: the titles of the milestones of its usual course.
-    #[serde(default)]
     pub milestones: Vec<String>,
 }
 

@@ -33,7 +33,24 @@ const FAULT_INTERVAL: Duration = Duration::from_secs(4);
 /// How long the remaining flows and the uplink may take at the end.
 const SETTLE_TIME_MAX: Duration = Duration::from_secs(120);
 
+/// Starts in each warm period of a sensor, so that the faults also affect a flow that a reading starts.
+const WARM_ROOM_FLOW: &str = r#"
+document:
+  dsl: '1.0.3'
+  namespace: demo
+  name: warm-room
+  version: '1.0.0'
+  metadata: { spalla/scope: site, spalla/singleton: '${ .[0].source }' }
+schedule:
+  on: { one: { with: { type: spalla.telemetry.temperature, data: '${ .value > 27 }' } } }
+do:
+  - askFacility:
+      call: human.task
+      with: { to: 'role:facility', title: '${ "Too warm at " + .[0].source }', checklist: [ cause found, cooling checked ] }
+"#;
+
 pub async fn play(environment: Arc<Environment>, visitors: Arc<Visitors>, visits: u64, log: Log) -> Result<Report> {
+    environment.api.apply(WARM_ROOM_FLOW, tokio::time::Instant::now() + RECOVERY_TIME_MAX).await?;
     let start = Instant::now();
     let mut report = Report::default();
     let staff = tokio::spawn(staff::complete_work_items(environment.clone(), Duration::ZERO, Arc::default()));

@@ -20,11 +20,11 @@ use crate::systems::other_systems;
 use crate::{Timing, assets};
 use anyhow::{Context, Result, bail};
 use serde::Deserialize;
-use spalla_api::devices::declared::{AddDevice, NewDevice};
 use spalla_api::devices::list::{DeviceQuery, ListDevices};
 use spalla_api::mesh::status::ShowGatewayStatus;
 use spalla_api::people::tokens::{CreateToken, NewToken};
 use spalla_broker::clock;
+use spalla_service::passwords;
 use spalla_shared::device::{CommandPayload, Profile};
 use spalla_shared::id::DeviceId;
 use spalla_shared::resource::{self, Resource};
@@ -70,8 +70,6 @@ const RESOURCES: &[&str] = &[
 const REFERS_TO_DEVICES: [&str; 3] = ["kind: area", "kind: site", "kind: settings"];
 /// The address of the camera in `config/three-buildings`. The demo has a picture instead.
 const CAMERA: &str = "http://goods-camera.plant.example/still.jpg";
-/// The addresses of the ERP and the fleet system there. The demo calls only its own server.
-const GOODS_GATE_SYSTEMS: [&str; 2] = ["http://127.0.0.1:8092", "http://127.0.0.1:8091"];
 
 pub struct Environment {
     pub gateways: Mutex<Vec<GatewayProcess>>,
@@ -341,16 +339,14 @@ async fn connect_devices(
     services: &str,
     deadline: Instant,
 ) -> Result<BTreeMap<DeviceId, Device>> {
+    // One declaration gives all devices their login. The password is public, so a costly hash would protect nothing.
+    let hash = passwords::hash_generated(DEVICE_PASSWORD).map_err(anyhow::Error::msg)?;
+    let with_login = format!("kind: device\npassword_hash: '{hash}'\n");
     for kind in iter::once("kind: device").chain(REFERS_TO_DEVICES) {
         for text in RESOURCES.iter().filter(|text| text.contains(kind)) {
-            let text = text.replace(CAMERA, &format!("{services}/camera"));
-            let text = GOODS_GATE_SYSTEMS.iter().fold(text, |text, address| text.replace(address, services));
+            let text = text.replace(CAMERA, &format!("{services}/camera")).replace("kind: device\n", &with_login);
             api.apply(&text, deadline).await?;
         }
-    }
-    for (device, _) in devices {
-        let body = NewDevice { id: device.id.to_string(), password: Some(DEVICE_PASSWORD.into()), ..NewDevice::default() };
-        api.anywhere(|| AddDevice { body: body.clone() }, deadline).await?;
     }
     let mut connected = BTreeMap::new();
     for (device, profile) in devices {

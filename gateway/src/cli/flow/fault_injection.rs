@@ -202,7 +202,7 @@ mod tests {
         let config = Path::new(env!("CARGO_MANIFEST_DIR")).join("../config");
         let path = |name: &str| config.join(name);
         // The first scenario of each file is the successful case.
-        let names = ["visitor", "sensor-limit", "goods-gate", "evacuation", "evacuate-building"];
+        let names = ["visitor", "evacuation", "evacuate-building"];
         let mut scenarios = names.map(|name| path(&format!("scenarios/{name}.yaml"))).to_vec();
         scenarios.push(path("library/scenarios"));
         let count = names.len() + std::fs::read_dir(path("library/flows")).unwrap().count();

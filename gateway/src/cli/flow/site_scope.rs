@@ -57,15 +57,17 @@ mod tests {
 
     #[test]
     fn only_a_flow_without_a_scope_that_needs_nothing_of_the_mesh_gets_the_suggestion() {
-        for (name, scope, is_suggested) in [
-            ("sensor-limit", "", true),
-            ("sensor-limit", "    spalla/scope: mesh\n", false),
-            ("goods-gate", "", true),
-            ("open-door", "", false),
-            ("evacuation", "", false),
+        let sensor = include_str!("../../../../tests/baseline/3/config/flows/sensor-limit.yaml");
+        let gate = include_str!("../../../../tests/baseline/3/config/flows/goods-gate.yaml");
+        let without_scope = |name: &str| Kind::Flow.get(name).unwrap().text().replace("    spalla/scope: site\n", "");
+        for (text, is_suggested) in [
+            (sensor.to_owned(), true),
+            (sensor.replacen("  metadata:\n", "  metadata:\n    spalla/scope: mesh\n", 1), false),
+            (gate.to_owned(), true),
+            (without_scope("spalla/open-door"), false),
+            (without_scope("spalla/evacuation"), false),
         ] {
-            let text = Kind::Flow.get(&format!("spalla/{name}")).unwrap().text().replace("    spalla/scope: site\n", scope);
-            assert_eq!(suggest(&resource::read(&text).unwrap()).len(), usize::from(is_suggested), "{name} {scope}");
+            assert_eq!(suggest(&resource::read(&text).unwrap()).len(), usize::from(is_suggested), "{text}");
         }
     }
 }

@@ -35,7 +35,7 @@ const SILENCE_MS: u64 = 15 * 86_400_000;
 fn every_ready_flow_makes_sense_of_untidy_input() {
     let replay_all = || {
         let mut replay = Replay::default();
-        for item in Kind::Flow.items().filter(|item| item.successor().is_none()) {
+        for item in Kind::Flow.items() {
             let name = item.name.trim_start_matches("spalla/");
             if !FOR_EMERGENCIES.contains(&name) {
                 replay.vary_scenarios(name);

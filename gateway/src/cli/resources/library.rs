@@ -95,9 +95,6 @@ fn print_list(body: &Page<LibraryItem>, json: bool) {
         ("TITLE", |item| cell(&item.title)),
     ];
     output::list(body, json, &columns, "the library is empty");
-    for item in body.data.iter().filter(|item| !json && item.successor.is_some()) {
-        outln!("{} keeps running, but {} has replaced it", cell(&item.name), cell(&item.successor));
-    }
     for item in body.data.iter().filter(|item| !json && item.is_newer && !item.is_kept) {
         let name = cell(&item.name);
         outln!("{name} has a newer version: see `spalla library diff {name}`, then run `spalla library deploy` or `keep` with its name");

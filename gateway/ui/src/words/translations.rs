@@ -101,7 +101,8 @@ impl Words {
     }
 
     /// A title, summary or label of a ready flow. `words/library.LANGUAGE.json` has the translations by their English text, so that they need no
-    /// new version of the flow. Texts of other flows stay as they are.
+    /// new version of the flow. It also has the texts of flows that have left the library, because meshes still run them. Texts of other
+    /// flows stay as they are.
     pub fn library_text(&self, language: &str, text: &str) -> String {
         LIBRARY_TEXTS.get(language).and_then(|texts| texts.get(text)).map_or(text, String::as_str).to_owned()
     }
@@ -302,6 +303,19 @@ mod tests {
                     assert!(known, "{path} uses the message `{key}`, which words/en does not have");
                 }
             }
+        }
+    }
+
+    #[test]
+    fn flows_that_have_left_the_library_keep_their_german_titles() {
+        let config = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/baseline/3/config");
+        let examples = ["connection-lost", "door-open", "goods-gate", "sensor-limit"].map(|name| format!("flows/{name}.yaml"));
+        let processes = ["cold-chain", "delivery", "employee", "employee-change"].map(|name| format!("library/flows/{name}.yaml"));
+        let words = Words::load();
+        for file in examples.into_iter().chain(processes) {
+            let text = std::fs::read_to_string(config.join(&file)).unwrap();
+            let title = spalla_shared::flow::check(&text).unwrap().plan.title;
+            assert_ne!(words.library_text("de", &title), *title, "{file}");
         }
     }
 

@@ -79,6 +79,24 @@ fn config_files(folder: &Path, found: &mut Vec<PathBuf>) {
     }
 }
 
+/// For two flows of an earlier library, which have HTTP calls, workbooks and a pool.
+const SETTINGS_OF_EARLIER_FLOWS: &str = "
+{ kind: settings, flow: spalla/sensor-limit, values: { facility_staff: facility, managers: facility-manager } }
+---
+kind: settings
+flow: spalla/goods-gate
+site: plant
+values:
+  camera: plant/goods-camera
+  entry_barrier: plant/goods-barrier-in
+  exit_barrier: plant/goods-barrier-out
+  scale: plant/weighbridge
+  docks: goods-docks
+  stores_staff: stores
+  erp_url: http://127.0.0.1:8092/erp
+  fleet_url: http://127.0.0.1:8091/fleet
+";
+
 /// A group with the flows, profiles, devices, people, pools and areas of `config/`, and every device connected.
 fn deployed() -> &'static State {
     static STATE: OnceLock<State> = OnceLock::new();
@@ -87,10 +105,11 @@ fn deployed() -> &'static State {
         let mut files = Vec::new();
         ["flows", "profiles", "three-buildings"].iter().for_each(|folder| config_files(&config.join(folder), &mut files));
         files.extend(["people.yaml", "pools.yaml", "areas.yaml"].map(|name| config.join(name)));
+        files.extend(["sensor-limit", "goods-gate"].map(|name| config.join(format!("../tests/baseline/3/config/flows/{name}.yaml"))));
         files.retain(|file| file.file_name().is_some_and(|name| name != "asyncapi.yaml"));
         let read =
             |file: &PathBuf| resource::read(&std::fs::read_to_string(file).unwrap()).unwrap_or_else(|found| panic!("{file:?}: {found:#?}"));
-        let resources: Vec<Resource> = files.iter().flat_map(read).collect();
+        let resources: Vec<Resource> = files.iter().flat_map(read).chain(resource::read(SETTINGS_OF_EARLIER_FLOWS).unwrap()).collect();
         let devices: Vec<_> = resources
             .iter()
             .filter_map(|resource| if let Resource::Device(device) = resource { Some(device.id.clone()) } else { None })

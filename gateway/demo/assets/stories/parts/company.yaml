@@ -5,8 +5,6 @@ do:
       method: PUT
       path: /mail
       body: { host: 127.0.0.1, port: '${ .mail_port }', encryption: none, sender: spalla@example.com }
-  # The process for lorries replaces this flow, which listens to the same camera.
-  - request: { at: hq, path: /flows/spalla/goods-gate/settings, body: { site: plant, enabled: false } }
   - { file: company/processes.yaml, save: text }
   - request: { at: hq, path: /apply, body: '${ .services as $address | .text | gsub("url: ADDRESS"; "url: " + $address) }' }
   - { file: company/repair.yaml, save: text }

@@ -142,7 +142,6 @@ fn describe(state: &spalla_engine::State, item: &Item) -> LibraryItem {
         deployed: item.deployed_version(state),
         is_newer: item.is_newer(state),
         is_kept: item.is_newer(state) && item.is_declined(state),
-        successor: item.successor().map(str::to_owned),
         sites: sites.map(|site| site.to_string()).collect(),
         milestones: milestones.into_iter().filter(|milestone| !milestone.is_optional).map(|milestone| milestone.title).collect(),
     }

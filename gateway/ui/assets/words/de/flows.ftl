@@ -4,7 +4,6 @@ library-on = Eingeschaltet
 library-off = Ausgeschaltet
 library-disabled = Ausgeschaltet: Alle Fassungen dieses Ablaufs sind abgeschaltet
 library-incomplete = Ausgeschaltet, bis die Pflichtfelder ausgefüllt sind
-library-replaced = Abgelöst durch „{ $title }“. Er läuft weiter, bis Sie ihn ausschalten.
 library-newer = Neuere Fassungen
 library-newer-count = { $count ->
     [one] Dieses Programm enthält eine neuere Fassung von etwas, das Sie verwenden.

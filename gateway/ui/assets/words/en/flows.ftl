@@ -4,7 +4,6 @@ library-on = On
 library-off = Off
 library-disabled = Off: all versions of this flow are disabled
 library-incomplete = Off until the required settings have values
-library-replaced = Replaced by “{ $title }”. It keeps running until you switch it off.
 library-newer = Newer versions
 library-newer-count = { $count ->
     [one] This program has a newer version of something that you use.
