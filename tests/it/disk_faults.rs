@@ -46,8 +46,8 @@ async fn a_gateway_with_a_disk_fault_stops_and_the_mesh_continues() {
     mesh.nodes[2].wait_ready().await;
     write_note(&mesh.nodes[2], 1).await;
 
-    // Large writes cause a snapshot. Then the newest snapshot is corrupted.
-    while snapshot_files(&mesh.nodes[1]).is_empty() {
+    // Large writes cause a snapshot, after the one with which the semantics version began. Then the newest snapshot is corrupted.
+    while snapshot_files(&mesh.nodes[1]).len() < 2 {
         assert!(writes < WRITES_MAX, "{writes} large writes made no snapshot");
         write_note(&mesh.nodes[0], LARGE).await;
         writes += 1;

@@ -101,21 +101,6 @@ fn documents_and_comments_have_no_private_references() {
     assert!(found.is_empty(), "\n{}", found.join("\n"));
 }
 
-/// If openraft asks for another version, Cargo drops the patch with a mere warning, and every gateway needs 25 MiB more.
-#[test]
-fn openraft_uses_our_replacement_of_base2histogram() {
-    let lock = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../Cargo.lock")).expect("the lock file");
-    let lock: toml::Table = toml::from_str(&lock).expect("TOML");
-    let packages = lock["package"].as_array().expect("packages");
-    let named = |name: &'static str| packages.iter().filter(move |package| package["name"].as_str() == Some(name));
-    // Only packages of the workspace have no source.
-    let original = named("base2histogram").find(|package| package.get("source").is_some());
-    assert!(original.is_none(), "give gateway/histogram the version and the interface of {original:?}");
-    let dependencies = named("openraft").next().expect("openraft")["dependencies"].as_array().expect("dependencies");
-    let is_used = dependencies.iter().any(|name| name.as_str() == Some("base2histogram"));
-    assert!(is_used, "openraft does not use base2histogram; delete gateway/histogram and its patch");
-}
-
 fn violated_rules(name: &str, line: &str) -> Vec<&'static str> {
     // This file contains the searched texts.
     if name == "tests/it/tidy.rs" {

@@ -28,6 +28,8 @@ pub struct Inner {
     pub slow_disks: BTreeMap<NodeId, u64>,
     /// Lost messages per 1,000, currently.
     pub loss_per_mille: u64,
+    /// Heartbeats and votes arrive, but no append with entries does.
+    pub are_entries_lost: bool,
     pub history: History,
 }
 
@@ -44,6 +46,7 @@ impl SimEnvironment {
             cut_links: BTreeSet::new(),
             slow_disks: BTreeMap::new(),
             loss_per_mille,
+            are_entries_lost: false,
             history,
         };
         Self { began: Instant::now(), inner: Mutex::new(inner) }
@@ -68,6 +71,7 @@ impl SimEnvironment {
         inner.cut_links.clear();
         inner.slow_disks.clear();
         inner.loss_per_mille = 0;
+        inner.are_entries_lost = false;
     }
 
     pub fn take_history(&self) -> History {

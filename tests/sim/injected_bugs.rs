@@ -5,8 +5,7 @@ use crate::simulator::InjectedBug;
 
 /// `truncated-tail-kept` has no test below, because 100 seeds did not reveal it: stale entries after a replaced one matter only if the
 /// gateway crashes while its log is still shorter than before.
-const NAMES: [(&str, InjectedBug); 8] = [
-    ("leader-restore", InjectedBug::LeaderRestore),
+const NAMES: [(&str, InjectedBug); 7] = [
     ("vote-lost-in-crash", InjectedBug::VoteLostInCrash),
     ("confirmed-before-flush", InjectedBug::ConfirmedBeforeFlush),
     ("confirmed-before-commit", InjectedBug::ConfirmedBeforeCommit),
@@ -35,11 +34,6 @@ fn assert_detected(bug: InjectedBug, seeds: u64) {
         }
     }
     panic!("{:?} was not detected with {seeds} seeds", name(bug));
-}
-
-#[test]
-fn a_leader_that_resumes_its_term_after_a_restart_is_detected() {
-    assert_detected(InjectedBug::LeaderRestore, 50);
 }
 
 #[test]

@@ -3,7 +3,7 @@
 //!
 //! - `SIM_SEED=7 cargo test -p spalla-tests --test sim seeds::seeds -- --nocapture` repeats one run and prints its events.
 //! - `SIM_RUNS=5000 cargo test -p spalla-tests --test sim seeds::seeds` runs that many seeds, starting at `SIM_SEED` if it is set.
-//! - `SIM_BUG=leader-restore` injects one of the bugs listed in [`injected_bugs`].
+//! - `SIM_BUG=vote-lost-in-crash` injects one of the bugs listed in [`injected_bugs`].
 //!
 //! ```text
 //! RunConfig (seed) -> environment (network, disks, history) <- gateways <- workload (clients, doors, timers)
@@ -16,6 +16,7 @@ mod faults;
 mod history;
 mod injected_bugs;
 mod invariants;
+mod membership;
 mod mesh;
 mod pre_vote;
 mod resources;

@@ -8,6 +8,7 @@
 //!      '-- Receipt <- applier (engine::apply) <- state_machine <- committed entries
 //! ```
 //!
+//! `format` has the bytes on disk and between gateways.
 //! `mesh` starts this gateway's replicas (`wiped_disk_check` decides whether it may start without data), and `replica_host` runs them and
 //! handles the requests of other gateways. `operations` changes, backs up and recovers groups; the gateway decides when.
 
@@ -15,6 +16,7 @@ mod applying;
 mod clock;
 mod error;
 mod fatal_error;
+mod format;
 mod group;
 mod log_store;
 mod mesh;
@@ -56,12 +58,12 @@ pub use tuning::Tuning;
 pub mod parts {
     pub use crate::applying::applier::{Applier, StateView};
     pub use crate::fatal_error::Failure;
+    pub use crate::format::records::{decode_meta, encode_entry, encode_snapshot};
     pub use crate::log_store::LogStore;
     pub use crate::storage::{Change, DataFolder, EncodedSnapshot, Log, LogError, LogStorage, OnComplete, SnapshotStore, stored_groups};
     pub use crate::transport::pipeline::{AppendResults, pipeline_appends};
     pub use crate::types::{
-        ApplyResponse, LeaderId, LogId, Membership, Proposal, RaftEntry, RaftVote, RawBytes, Snapshot, SnapshotMeta, decode_meta,
-        encode_snapshot, index_of,
+        ApplyResponse, LeaderId, LogId, Membership, Proposal, RaftEntry, RaftVote, RawBytes, Snapshot, SnapshotMeta, index_of,
     };
     pub use openraft::EntryPayload;
 }

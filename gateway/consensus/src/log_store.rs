@@ -3,12 +3,12 @@
 //! Entries can be read from memory at once, and are reported as flushed when the writer thread has fsynced them. The newest entries stay
 //! in memory, so that replication to followers that keep up does not read the disk.
 
+use crate::format::records::{self, encode_entry};
 use crate::storage::{Change, GroupLog, LogError, LogStorage};
 use crate::types::{LeaderId, LogId, RaftEntry, RaftVote};
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{EntryPayload, LogState, OptionalSend, RaftLogReader, RaftTypeConfig};
 use parking_lot::Mutex;
-use serde::Serialize;
 use serde::de::DeserializeOwned;
 use spalla_shared::envelope;
 use std::collections::VecDeque;
@@ -57,9 +57,9 @@ struct Memory {
 
 impl<F: LogStorage> LogStore<F> {
     pub fn open(storage: F) -> Result<Self, LogError> {
-        let vote = load(&storage, VOTE)?;
-        let committed = load(&storage, COMMITTED)?;
-        let purged: Option<LogId> = load(&storage, PURGED)?;
+        let vote = load::<records::Vote>(&storage, VOTE)?.map(RaftVote::from);
+        let committed = load::<records::LogId>(&storage, COMMITTED)?.map(LogId::from);
+        let purged = load::<records::LogId>(&storage, PURGED)?.map(LogId::from);
         let end: Option<u64> = load(&storage, END)?;
         let past = |id: &Option<LogId>| id.as_ref().map_or(0, |id| id.index + 1);
         let (first, stored_to) = storage.span()?.map_or((0, 0), |(first, last)| (first, last + 1));
@@ -92,7 +92,7 @@ impl<F: LogStorage> LogStore<F> {
     }
 
     pub async fn store_vote(&self, vote: RaftVote) -> Result<(), LogError> {
-        self.storage.write(vec![Change::Put(VOTE, envelope::encode(&vote))]).await?;
+        self.storage.write(vec![Change::Put(VOTE, encode_vote(vote))]).await?;
         self.memory.lock().vote = Some(vote);
         Ok(())
     }
@@ -107,7 +107,7 @@ impl<F: LogStorage> LogStore<F> {
             memory.flushed_to = memory.flushed_to.max(first);
             memory.drop_before(first);
         }
-        self.storage.write(vec![Change::Put(PURGED, envelope::encode(&last)), Change::Compact(first)]).await
+        self.storage.write(vec![Change::Put(PURGED, encode_log_id(last)), Change::Compact(first)]).await
     }
 
     /// Index of the oldest stored entry.
@@ -123,7 +123,7 @@ impl<F: LogStorage> LogStore<F> {
     /// Waits until the disk knows which entries are committed. Without this, it learns it at some time after they are applied. Blocks.
     pub fn sync_committed(&self) -> Result<(), LogError> {
         let Some(committed) = self.committed() else { return Ok(()) };
-        futures::executor::block_on(self.storage.write(vec![Change::Put(COMMITTED, envelope::encode(&committed))]))
+        futures::executor::block_on(self.storage.write(vec![Change::Put(COMMITTED, encode_log_id(committed))]))
     }
 
     /// Like [`entries`](Self::entries), but blocks.
@@ -281,7 +281,7 @@ where
     async fn save_committed(&mut self, committed: Option<LogId>) -> io::Result<()> {
         self.memory.lock().committed = committed;
         let change = match committed {
-            Some(committed) => Change::Put(COMMITTED, envelope::encode(&committed)),
+            Some(committed) => Change::Put(COMMITTED, encode_log_id(committed)),
             None => Change::Delete(COMMITTED),
         };
         Ok(self.storage.submit(vec![change], false, Box::new(|_| {})).await?)
@@ -298,7 +298,7 @@ where
         I::IntoIter: OptionalSend,
     {
         let entries: Vec<RaftEntry> = entries.into_iter().collect();
-        let encoded: Vec<(u64, Vec<u8>)> = entries.iter().map(|entry| (entry.log_id.index, envelope::encode(entry))).collect();
+        let encoded: Vec<(u64, Vec<u8>)> = entries.iter().map(|entry| (entry.log_id.index, encode_entry(entry))).collect();
         let to = encoded.last().map_or(0, |(index, _)| index + 1);
         let mut changes = Vec::with_capacity(2);
         {
@@ -369,11 +369,19 @@ fn bounds(range: &impl RangeBounds<u64>) -> (u64, u64) {
     (from, to)
 }
 
-fn load<T: DeserializeOwned + Serialize>(storage: &impl LogStorage, key: &'static [u8]) -> Result<Option<T>, LogError> {
+fn load<T: DeserializeOwned>(storage: &impl LogStorage, key: &'static [u8]) -> Result<Option<T>, LogError> {
     let Some(bytes) = storage.get(key)? else { return Ok(None) };
     envelope::decode(&bytes).map(Some).map_err(|error| LogError::Failed(format!("{}: {error}", String::from_utf8_lossy(key))))
 }
 
+fn encode_vote(vote: RaftVote) -> Vec<u8> {
+    envelope::encode(&records::Vote::from(vote))
+}
+
+fn encode_log_id(id: LogId) -> Vec<u8> {
+    envelope::encode(&records::LogId::from(id))
+}
+
 fn decode_entry(bytes: &[u8]) -> Result<RaftEntry, LogError> {
-    envelope::decode(bytes).map_err(|error| LogError::Failed(format!("cannot decode a log entry: {error}")))
+    records::decode_entry(bytes).map_err(|error| LogError::Failed(format!("cannot decode a log entry: {error}")))
 }

@@ -7,6 +7,7 @@ use crate::error::StartError;
 use crate::fatal_error::Failure;
 use crate::group::GroupRef;
 use crate::log_store::LogStore;
+use crate::operations::final_snapshot;
 use crate::placement::GroupPlacement;
 use crate::replica::{Replica, ReplicaStatus};
 use crate::replica_host::ReplicaHost;
@@ -16,6 +17,7 @@ use crate::transport::wire::{self, StateDigest};
 use crate::tuning::Tuning;
 use crate::wiped_disk_check::{self, Founding};
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use openraft::BasicNode;
 use openraft::errors::{InitializeError, RaftError};
 use parking_lot::{Mutex, RwLock};
@@ -32,6 +34,8 @@ use tokio::runtime::Runtime;
 use tokio::sync::{mpsc, watch};
 
 const WORKERS: usize = 2;
+/// Room to decode the deepest command or snapshot.
+const STACK_SIZE: usize = 16 * 1024 * 1024;
 /// Requests to host a replica that wait to be served. Leaders repeat a request that is dropped.
 const PLACEMENT_REQUESTS_MAX: usize = 64;
 /// Time for the runtime's tasks to end when the mesh stops.
@@ -67,10 +71,16 @@ pub struct Mesh {
 impl Mesh {
     /// Opens the data folder, starts the mesh listener, and starts the replicas of all groups that this node is a member of. Records of
     /// applied entries go to `sink`. Can be called from any runtime.
-    pub async fn start(config: MeshConfig, sink: Arc<dyn RecordSink>) -> Result<Self, StartError> {
+    pub fn start(config: MeshConfig, sink: Arc<dyn RecordSink>) -> BoxFuture<'static, Result<Self, StartError>> {
+        // An `async fn` is compiled in each crate that awaits it, and this one leads to all of openraft.
+        Box::pin(Self::start_on_new_runtime(config, sink))
+    }
+
+    async fn start_on_new_runtime(config: MeshConfig, sink: Arc<dyn RecordSink>) -> Result<Self, StartError> {
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(WORKERS)
             .thread_name("mesh")
+            .thread_stack_size(STACK_SIZE)
             .enable_all()
             .build()
             .map_err(|error| StartError::Runtime(error.to_string()))?;
@@ -176,14 +186,20 @@ impl Mesh {
         wire::decode_response(&response).ok()
     }
 
-    /// Stops all replicas and closes the files. Committed entries are kept.
-    pub async fn stop(self) {
+    /// Stops all replicas, writes their snapshots, and closes the files. The other gateways do not wait for the snapshots: this one has
+    /// closed its connections by then.
+    pub async fn stop(&self) {
         let replicas: Vec<_> = self.host.replicas.read().values().cloned().collect();
-        for replica in replicas {
+        for replica in &replicas {
             // The only error is that the task had ended already.
             drop(replica.raft.shutdown().await);
         }
-        drop(tokio::task::spawn_blocking(move || drop(self)).await);
+        self.server.lock().take();
+        let runtime = self.runtime.lock().take();
+        drop(tokio::task::spawn_blocking(move || shut_down_runtime(runtime)).await);
+        final_snapshot::write_all(&self.host, &replicas).await;
+        let host = self.host.clone();
+        drop(tokio::task::spawn_blocking(move || host.log.close()).await);
     }
 }
 

@@ -11,6 +11,7 @@ use crate::transport::wire;
 use crate::types::{Proposal, RawBytes};
 use futures::{Stream, StreamExt, TryStreamExt};
 use openraft::errors::ClientWriteError;
+use openraft::raft::WriteOption;
 use serde::{Deserialize, Serialize};
 use spalla_broker::rpc::RpcError;
 use spalla_shared::id::NodeId;
@@ -42,8 +43,7 @@ type TracedCommand = (RawBytes, Option<SpanContext>);
 #[derive(Serialize, Deserialize)]
 pub struct ProposeRequest {
     commands: Vec<RawBytes>,
-    /// One for each command. Older builds send none.
-    #[serde(default)]
+    /// One for each command.
     spans: Vec<Option<SpanContext>>,
     /// Time in which the leader must respond.
     budget_ms: u64,
@@ -158,7 +158,7 @@ async fn commit(replica: &Replica, commands: Vec<TracedCommand>, deadline: Insta
     }
     let at = replica.next_timestamp();
     let proposals: Vec<Proposal> = commands.into_iter().map(|(command, span)| Proposal { at, command, span }).collect();
-    let written = match tokio::time::timeout_at(deadline, replica.raft.client_write_many(proposals)).await {
+    let written = match tokio::time::timeout_at(deadline, replica.raft.client_write_many(proposals, WriteOption::default())).await {
         Ok(Ok(written)) => written,
         Ok(Err(_)) => return all(|_| ProposeResult::Failed(ProposeError::Stopping)),
         Err(_) => return all(|_| ProposeResult::Failed(ProposeError::Unknown)),

@@ -7,6 +7,7 @@ use crate::applying::halt::Halt;
 use crate::applying::shared_state::SharedState;
 use crate::applying::state_machine::{ApplyPauser, StateMachine};
 use crate::clock::agreed_clock::{Doubt, TimeOfDay};
+use crate::format::records::decode_meta;
 use crate::group::{Group, Leadership, Member, PROPOSE_TIMEOUT, ProposeError, Receipt};
 use crate::planning::{self, PlanningGroup};
 use crate::span::{Span, SpanContext};
@@ -15,7 +16,7 @@ use crate::transport::learner_pace::LearnerPace;
 use crate::transport::peers::Peers;
 use crate::transport::snapshot_transfer::{ChunkResponse, PartialSnapshot, SnapshotChunk};
 use crate::tuning::Tuning;
-use crate::types::{LogId, RaftVote, RawBytes, Snapshot, SnapshotMeta, Types, decode_meta};
+use crate::types::{LogId, RaftVote, RawBytes, Snapshot, SnapshotMeta, Types};
 use async_trait::async_trait;
 use openraft::Instant as _;
 use openraft::async_runtime::watch::WatchReceiver;
@@ -45,6 +46,7 @@ const APPLY_LAG_MAX: Duration = Duration::from_secs(2);
 
 pub type Raft = openraft::Raft<Types, StateMachine>;
 
+#[derive(spalla_shared::SendSync)]
 pub struct Replica {
     pub id: GroupId,
     pub node: NodeId,
@@ -95,8 +97,7 @@ pub struct ReplicaStatus {
     pub index: u64,
     /// Voter sets, each of which needs a quorum. Two while a membership change is in progress.
     pub voters: Vec<BTreeSet<NodeId>>,
-    /// Index of the entry that has set the members. 0 from a gateway of release 0.1.0.
-    #[serde(default)]
+    /// Index of the entry that has set the members.
     pub membership_index: u64,
     /// This gateway is the group's leader and has a quorum.
     pub is_leader: bool,
@@ -269,7 +270,7 @@ impl Replica {
         let snapshot = EncodedSnapshot::check(bytes.into())
             .map_err(|reason| RpcError::Failed(format!("the received snapshot is damaged: {reason}")))?;
         tracing::info!(group = %self.id, bytes = snapshot.bytes().len(), "installing a snapshot from the leader");
-        Ok(ChunkResponse::Finished { vote: self.install(chunk.vote, snapshot).await? })
+        Ok(ChunkResponse::Finished { vote: self.install(chunk.vote.into(), snapshot).await?.into() })
     }
 
     /// Replaces the state with that of a leader whose vote is `vote`. Returns the newest vote: a later one if the snapshot was rejected.

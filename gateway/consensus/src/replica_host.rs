@@ -6,6 +6,7 @@ use crate::applying::applier::{Engine, RecordSink};
 use crate::applying::state_machine::StateMachine;
 use crate::error::StartError;
 use crate::fatal_error::Failure;
+use crate::format::messages::{AppendRequest, AppendResponse, TransferRefusal, TransferRequest, VoteRequest, VoteResponse};
 use crate::log_store::LogStore;
 use crate::planning;
 use crate::propose;
@@ -22,7 +23,7 @@ use crate::types::{NO_NODE, RaftVote, Types};
 use async_trait::async_trait;
 use bytes::Bytes;
 use openraft::async_runtime::watch::WatchReceiver;
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest};
+use openraft::raft::{AppendEntriesRequest, AppendError, TransferLeaderRequest};
 use parking_lot::RwLock;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -36,6 +37,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::sync::{mpsc, watch};
 
+#[derive(spalla_shared::SendSync)]
 pub struct ReplicaHost {
     pub node: NodeId,
     /// host:port at which other gateways reach this one.
@@ -77,9 +79,14 @@ impl ReplicaHost {
             let roster = view.state.read().membership().clone();
             self.peers.update_roster(&roster, &BTreeSet::new())?;
         }
+        let snapshot_index = view.applied_index();
         let pace = Arc::<LearnerPace>::default();
         let network = PeerClientFactory { node: self.node, group: group.clone(), peers: self.peers.clone(), pace: pace.clone() };
         let raft = Raft::new(self.node.0, settings, network, store, state_machine).await.map_err(|error| fail(error.to_string()))?;
+        // Openraft purges the log only after snapshots that it has asked for, and so not after that of the last stop.
+        if let Some(upto) = snapshot_index.checked_sub(self.tuning.snapshot_keep) {
+            raft.trigger().purge_log(upto).await.map_err(|error| fail(error.to_string()))?;
+        }
 
         // Members from before the restart may be missing in the configuration file.
         for (id, node) in raft.metrics().borrow_watched().membership_config.nodes().filter(|(id, _)| **id != NO_NODE) {
@@ -214,34 +221,34 @@ impl Service for ReplicaHost {
         match method {
             // Openraft receives appends in the order in which they arrived: nothing before this call waits.
             wire::APPEND => {
-                let (replica, request) = self.decode_or_request_replica::<AppendEntriesRequest<Types>>(&body)?;
+                let (replica, request) = self.decode_or_request_replica::<AppendRequest>(&body)?;
+                let request = AppendEntriesRequest::<Types>::try_from(request).map_err(RpcError::Rejected)?;
                 check_sender(peer, &request.vote)?;
                 let committed = request.leader_commit.as_ref().map_or(0, |id| id.index);
                 let response = replica.raft.append_entries(request).await;
-                if !matches!(response, Err(_) | Ok(AppendEntriesResponse::HigherVote(_))) {
+                if !matches!(response, Err(_) | Ok(Err(AppendError::HigherVote(_)))) {
                     replica.note_leader_commit(committed);
                     replica.note_leader_contact();
                 }
-                respond(response)
+                respond(response.map(AppendResponse::from))
             }
-            wire::VOTE => {
-                let (replica, request) = self.decode::<VoteRequest<Types>>(&body)?;
+            wire::VOTE | wire::PRE_VOTE => {
+                let (replica, request) = self.decode::<VoteRequest>(&body)?;
+                let request = request.into_raft(replica.with_metrics(|metrics| metrics.vote));
                 check_sender(peer, &request.vote)?;
-                respond(replica.raft.vote(request).await)
-            }
-            wire::PRE_VOTE => {
-                let (replica, request) = self.decode::<VoteRequest<Types>>(&body)?;
-                check_sender(peer, &request.vote)?;
-                respond(replica.raft.pre_vote(request).await)
+                let response = if method == wire::VOTE { replica.raft.vote(request).await } else { replica.raft.pre_vote(request).await };
+                respond(response.map(VoteResponse::from))
             }
             wire::TRANSFER_LEADER => {
-                let (replica, request) = self.decode::<TransferLeaderRequest<Types>>(&body)?;
+                let (replica, request) = self.decode::<TransferRequest>(&body)?;
+                let request = TransferLeaderRequest::<Types>::from(request);
                 check_sender(peer, request.from_leader())?;
-                respond(replica.raft.handle_transfer_leader(request).await)
+                let response = replica.raft.handle_transfer_leader(request).await;
+                respond(response.map(|response| response.map_err(TransferRefusal::from)))
             }
             wire::SNAPSHOT => {
                 let (replica, chunk) = self.decode_or_request_replica::<SnapshotChunk>(&body)?;
-                check_sender(peer, &chunk.vote)?;
+                check_sender(peer, &chunk.vote.into())?;
                 Ok(wire::encode_response(&replica.receive_chunk(chunk).await?))
             }
             wire::PROPOSE => {

@@ -1,4 +1,4 @@
-//! Supervises one group: publishes its leader, reports fatal errors, takes snapshots when the log has grown, and starts an election as soon
+//! Supervises one group: publishes its leader, reports fatal errors, takes snapshots when they are due, and starts an election as soon
 //! as a silent leader can be replaced. In a group with one voter it also replaces openraft's election clock, which such a group does not
 //! need, by rare heartbeats that show learners that the leader is up.
 
@@ -55,10 +55,10 @@ pub async fn run(replica: Arc<Replica>, leadership_tx: watch::Sender<Leadership>
         });
         // The learners of the mesh group decide about doors with their replicas.
         if replica.id.site().is_some() {
-            replica.with_metrics(|metrics| replica.pace.set_learners(metrics.membership_config.membership().learner_ids()));
+            replica.with_metrics(|metrics| replica.pace.set_learners(metrics.membership_config.membership().non_write_voter_ids()));
         }
         if replica.view.is_snapshot_due(replica.tuning.snapshot_len) {
-            replica.view.note_snapshot();
+            replica.view.note_snapshot_triggered();
             drop(replica.raft.trigger().snapshot().await);
         }
         if replica.view.halted_since().is_some() && is_due(hand_over_at, HAND_OVER_INTERVAL) {
@@ -129,6 +129,7 @@ impl ElectionClock {
         let raft_clock_stopped = role != VotingRole::MultiVoter;
         if raft_clock_stopped != self.raft_clock_stopped {
             replica.raft.runtime_config().tick(!raft_clock_stopped);
+            replica.raft.runtime_config().elect(!raft_clock_stopped);
             self.raft_clock_stopped = raft_clock_stopped;
         }
         match role {

@@ -7,9 +7,11 @@ mod incarnation;
 mod membership;
 mod planning;
 mod readers;
+mod snapshots;
 
 use crate::applying::state_machine::StateMachine;
 use crate::fatal_error::Failure;
+use crate::format::messages;
 use crate::log_store::LogStore;
 use crate::storage::{Log, SnapshotStore};
 use crate::transport::wire;
@@ -303,14 +305,14 @@ async fn raft_requests_are_accepted_only_in_the_name_of_the_certificate() {
     let forged = |node| RaftVote::new(term + 100, node);
     let send = async |method: &str, body: Bytes| within(cluster.running[&NodeId(thief)].call(NodeId(leader), method, body, LONG)).await;
     let mesh = GroupId::mesh();
-    let vote = || wire::encode_request(&mesh, NodeId(leader), VoteRequest::<Types>::new(forged(victim), None));
+    let vote = || wire::encode_request(&mesh, NodeId(leader), messages::VoteRequest::from(VoteRequest::<Types>::new(forged(victim), None)));
     let append = AppendEntriesRequest::<Types> { vote: forged(victim), prev_log_id: None, entries: Vec::new(), leader_commit: None };
     let transfer = TransferLeaderRequest::<Types>::new(forged(victim), leader, None);
     for (method, body) in [
         (wire::VOTE, vote()),
         (wire::PRE_VOTE, vote()),
-        (wire::APPEND, wire::encode_request(&mesh, NodeId(leader), append)),
-        (wire::TRANSFER_LEADER, wire::encode_request(&mesh, NodeId(leader), transfer)),
+        (wire::APPEND, wire::encode_request(&mesh, NodeId(leader), messages::AppendRequest::from(append))),
+        (wire::TRANSFER_LEADER, wire::encode_request(&mesh, NodeId(leader), messages::TransferRequest::from(transfer))),
     ] {
         let response = send(method, body).await;
         assert!(matches!(&response, Err(RpcError::Rejected(reason)) if reason.contains("in the name of")), "{method}: {response:?}");

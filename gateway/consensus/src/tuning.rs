@@ -19,8 +19,7 @@ pub struct Tuning {
     pub snapshot_every: u64,
     /// Command bytes after which a snapshot is taken earlier.
     pub snapshot_len: u64,
-    /// Log entries kept before a snapshot: for followers that lag a little, and because openraft 0.10 can panic if a purge overtakes an
-    /// apply (its issue 2116).
+    /// Log entries kept before a snapshot, for followers that lag a little.
     pub snapshot_keep: u64,
 }
 
@@ -80,13 +79,11 @@ impl Tuning {
             install_snapshot_timeout: 30_000,
             snapshot_policy: SnapshotPolicy::LogsSinceLast(self.snapshot_every),
             max_in_snapshot_log_to_keep: self.snapshot_keep,
-            // A follower that needs entries which the log no longer has can only receive a snapshot.
-            replication_lag_threshold: self.snapshot_every + self.snapshot_keep,
             max_payload_entries: 512,
             api_channel_size: Some(4096),
             notification_channel_size: Some(8192),
-            backoff: "50ms 100ms 200ms ..250ms".to_owned(),
-            // A restarted leader that resumed its old term could reuse log ids of entries that were lost because they were not flushed.
+            backoff: Some("50ms 100ms 200ms ..250ms".to_owned()),
+            // A restarted leader would start an election without a pre-vote.
             enable_leader_restore: Some(false),
             // An isolated gateway must not disrupt the leader when it reconnects.
             enable_pre_vote: Some(true),

@@ -1,4 +1,4 @@
-//! The types that openraft is configured with, and the encoding of entries and snapshots in the log and on the wire.
+//! The types that openraft is configured with. [`format`](crate::format) encodes them.
 
 use crate::span::SpanContext;
 use crate::storage::EncodedSnapshot;
@@ -7,7 +7,6 @@ use openraft::impls::{BasicNode, Vote, leader_id_std};
 use serde::de::{Error, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use spalla_engine::Reply;
-use spalla_shared::envelope;
 use spalla_shared::time::Timestamp;
 use std::fmt;
 
@@ -41,7 +40,7 @@ pub struct Proposal {
     pub at: Timestamp,
     /// Envelope of a [`spalla_engine::Command`].
     pub command: RawBytes,
-    /// The span that proposed it, if it is part of a trace. No part of the state: older builds ignore it.
+    /// The span that proposed it, if it is part of a trace. No part of the state.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub span: Option<SpanContext>,
 }
@@ -59,14 +58,6 @@ pub struct ApplyResponse(pub Option<(Timestamp, Reply)>);
 /// Index of the last entry that a snapshot covers.
 pub fn index_of(meta: &SnapshotMeta) -> u64 {
     meta.last_log_id.as_ref().map_or(0, |id| id.index)
-}
-
-pub fn encode_snapshot(meta: &SnapshotMeta, state: &[u8]) -> EncodedSnapshot {
-    EncodedSnapshot::new(&envelope::encode(meta), state)
-}
-
-pub fn decode_meta(snapshot: &EncodedSnapshot) -> Result<SnapshotMeta, String> {
-    envelope::decode(&snapshot.meta()).map_err(|error| format!("cannot decode the snapshot's metadata: {error}"))
 }
 
 /// Bytes that are serialised as a byte string, not as a list of numbers.
@@ -95,24 +86,5 @@ impl<'de> Deserialize<'de> for RawBytes {
             }
         }
         deserializer.deserialize_byte_buf(Bytewise)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn builds_with_and_without_traces_read_each_others_entries() {
-        #[derive(Debug, PartialEq, Serialize, Deserialize)]
-        struct Baseline {
-            at: Timestamp,
-            command: RawBytes,
-        }
-        let baseline = Baseline { at: Timestamp(1), command: RawBytes(Bytes::from_static(b"command")) };
-        let untraced: Proposal = envelope::decode(&envelope::encode(&baseline)).unwrap();
-        assert_eq!(envelope::encode(&untraced), envelope::encode(&baseline));
-        let traced = Proposal { span: Some(SpanContext { trace: [1, u64::MAX], span: 2, depth: 3 }), ..untraced };
-        assert_eq!(envelope::decode(&envelope::encode(&traced)), Ok(baseline));
     }
 }

@@ -18,7 +18,7 @@ use spalla_consensus::{Engine, NullSink, ProposeError, Receipt, SharedState, Tun
 use spalla_engine::Command;
 use spalla_shared::id::{GroupId, NodeId};
 use spalla_shared::time::Timestamp;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// The running gateways by node.
@@ -118,6 +118,18 @@ impl SimGateway {
         )
     }
 
+    /// The newest sets of voters in the log, committed or not.
+    pub fn voters(&self) -> Vec<BTreeSet<u64>> {
+        self.raft.metrics().borrow_watched().membership_config.membership().get_joint_config().clone()
+    }
+
+    /// Leader only.
+    pub async fn set_voters(&self, voters: BTreeSet<u64>) -> Result<(), String> {
+        let raft = self.raft.clone();
+        let changed = self.process.spawn(async move { raft.change_membership(voters, true).await.map(drop) });
+        changed.await.map_err(|error| error.to_string())?.map_err(|error| error.to_string())
+    }
+
     /// Commits `command`, stamped with `at`. Leader only.
     pub async fn propose(&self, command: &Command, at: Timestamp) -> Result<ConfirmedCommand, ProposeError> {
         if self.leading_term().is_none() {
@@ -145,17 +157,14 @@ impl SimGateway {
 }
 
 async fn start_raft(group: SimGroup, disk: SimDisk, node: NodeId, process: SimProcess) -> Result<(SimRaft, Arc<StateView>), String> {
-    let mut settings = (*group.tuning.raft_config("mesh").map_err(|error| error.to_string())?).clone();
-    if group.bug == InjectedBug::LeaderRestore {
-        settings.enable_leader_restore = Some(true);
-    }
+    let settings = group.tuning.raft_config("mesh").map_err(|error| error.to_string())?;
     let store = LogStore::open(disk.log_file(&process)).map_err(|error| error.to_string())?;
     let applier = Applier::new(GroupId::mesh(), group.engine, Arc::new(NullSink));
     let view = applier.view.clone();
     let machine = SimStateMachine { node, group: group.clone(), applier, disk, previous: None };
     machine.load()?;
     let network = SimNetwork { node, group };
-    let raft = SimRaft::new(node.0, Arc::new(settings), network, store, machine).await.map_err(|error| error.to_string())?;
+    let raft = SimRaft::new(node.0, settings, network, store, machine).await.map_err(|error| error.to_string())?;
     Ok((raft, view))
 }
 

@@ -47,8 +47,6 @@ type SimRaft = openraft::Raft<SimTypes, state_machine::SimStateMachine>;
 pub enum InjectedBug {
     #[default]
     None,
-    /// Openraft's default: a restarted leader resumes its term although its newest entries were not flushed.
-    LeaderRestore,
     /// A crash erases the stored vote.
     VoteLostInCrash,
     /// The disk reports a flush as complete before it starts.

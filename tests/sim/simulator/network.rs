@@ -6,7 +6,8 @@ use futures::Stream;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout};
 use openraft::network::{RPCOption, RPCTypes};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse, VoteRequest,
+    VoteResponse,
 };
 use openraft::{BasicNode, OptionalSend, RaftNetworkFactory, RaftNetworkV2};
 use spalla_consensus::parts::{AppendResults, EncodedSnapshot, RaftVote, Snapshot, pipeline_appends};
@@ -30,7 +31,11 @@ impl RaftNetworkFactory<SimTypes> for SimNetwork {
     type Network = SimPeerClient;
 
     async fn new_client(&mut self, target: u64, _node: &BasicNode) -> SimPeerClient {
-        SimPeerClient { network: self.clone(), target: NodeId(target) }
+        SimPeerClient { network: self.clone(), target: NodeId(target), append_timeout_min: APPEND_TIMEOUT }
+    }
+
+    async fn new_heartbeat_client(&mut self, target: u64, _node: &BasicNode) -> SimPeerClient {
+        SimPeerClient { network: self.clone(), target: NodeId(target), append_timeout_min: Duration::ZERO }
     }
 }
 
@@ -38,6 +43,7 @@ impl RaftNetworkFactory<SimTypes> for SimNetwork {
 pub struct SimPeerClient {
     network: SimNetwork,
     target: NodeId,
+    append_timeout_min: Duration,
 }
 
 impl SimPeerClient {
@@ -69,6 +75,19 @@ impl SimPeerClient {
         }
     }
 
+    async fn append(&self, rpc: AppendEntriesRequest<SimTypes>, timeout: Duration) -> Result<AppendResult<SimTypes>, RPCError<SimTypes>> {
+        self.report_leader(&rpc.vote);
+        let is_lost = !rpc.entries.is_empty() && self.network.group.environment.lock().are_entries_lost;
+        let deliver =
+            move |raft: SimRaft| async move { if is_lost { std::future::pending().await } else { raft.append_entries(rpc).await } };
+        let mut result = self.call(RPCTypes::AppendEntries, timeout, deliver).await?;
+        // Gateways send no hints.
+        if let Err(AppendError::Conflict { hint, .. }) = &mut result {
+            *hint = None;
+        }
+        Ok(result)
+    }
+
     fn report_leader(&self, vote: &RaftVote) {
         if vote.committed {
             self.network.group.environment.leader_request_sent(self.network.node, vote.leader_id.term);
@@ -90,10 +109,8 @@ impl RaftNetworkV2<SimTypes> for SimPeerClient {
         &mut self,
         rpc: AppendEntriesRequest<SimTypes>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<SimTypes>, RPCError<SimTypes>> {
-        self.report_leader(&rpc.vote);
-        let timeout = if rpc.entries.is_empty() { option.hard_ttl() } else { option.hard_ttl().max(APPEND_TIMEOUT) };
-        self.call(RPCTypes::AppendEntries, timeout, |raft| async move { raft.append_entries(rpc).await }).await
+    ) -> Result<AppendResult<SimTypes>, RPCError<SimTypes>> {
+        self.append(rpc, option.hard_ttl().max(self.append_timeout_min)).await
     }
 
     /// Unlike in a gateway, appends may arrive out of order.
@@ -101,12 +118,9 @@ impl RaftNetworkV2<SimTypes> for SimPeerClient {
     where
         S: Stream<Item = AppendEntriesRequest<SimTypes>> + OptionalSend + Unpin + 'static,
     {
-        let timeout = option.hard_ttl().max(APPEND_TIMEOUT);
+        let timeout = option.hard_ttl().max(self.append_timeout_min);
         let client = &*self;
-        pipeline_appends(input, move |rpc| {
-            client.report_leader(&rpc.vote);
-            client.call(RPCTypes::AppendEntries, timeout, |raft| async move { raft.append_entries(rpc).await })
-        })
+        pipeline_appends(input, move |rpc| client.append(rpc, timeout))
     }
 
     async fn vote(&mut self, rpc: VoteRequest<SimTypes>, option: RPCOption) -> Result<VoteResponse<SimTypes>, RPCError<SimTypes>> {
@@ -117,7 +131,7 @@ impl RaftNetworkV2<SimTypes> for SimPeerClient {
         if self.network.group.bug == InjectedBug::PreVoteAlwaysGranted {
             return Ok(VoteResponse::new(rpc.vote, None, true));
         }
-        self.call(RPCTypes::Vote, option.soft_ttl(), |raft| async move { raft.pre_vote(rpc).await }).await
+        self.call(RPCTypes::PreVote, option.soft_ttl(), |raft| async move { raft.pre_vote(rpc).await }).await
     }
 
     async fn full_snapshot(

@@ -3,10 +3,11 @@
 use crate::applying::bulk_changes::{BulkChanges, can_take_long};
 use crate::applying::halt::{Halt, StoredGroup, panic_message};
 use crate::applying::shared_state::SharedState;
+use crate::format::records::decode_meta;
 use crate::log_store::payload_len;
 use crate::span::SpanContext;
 use crate::storage::EncodedSnapshot;
-use crate::types::{ApplyResponse, LogId, Membership, Proposal, RaftEntry, SnapshotMeta, decode_meta, index_of};
+use crate::types::{ApplyResponse, LogId, Membership, Proposal, RaftEntry, SnapshotMeta, index_of};
 use openraft::EntryPayload;
 use parking_lot::{Mutex, RwLock};
 use spalla_broker::clock::MonotonicClock;
@@ -22,7 +23,7 @@ use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
@@ -83,6 +84,8 @@ pub struct StateView {
     /// Bytes of log entries applied since the newest snapshot.
     log_len: AtomicU64,
     bulk_changes: BulkChanges,
+    /// An entry was applied that the next start should not need.
+    is_snapshot_requested: AtomicBool,
     /// Set while the group waits for an operator, with the time since when.
     halt: RwLock<Option<(Halt, Instant)>>,
     /// The spans that proposed the newest traced entries, by index.
@@ -114,10 +117,18 @@ impl StateView {
 
     /// Whether a restart would have much to apply again. Openraft itself only counts the entries.
     pub fn is_snapshot_due(&self, log_len_max: u64) -> bool {
-        self.log_len.load(Ordering::Relaxed) > log_len_max || self.bulk_changes.is_snapshot_due(Instant::now())
+        let is_requested = self.is_snapshot_requested.load(Ordering::Relaxed) && self.halted_since().is_none();
+        is_requested || self.log_len.load(Ordering::Relaxed) > log_len_max || self.bulk_changes.is_snapshot_due(Instant::now())
     }
 
+    /// The state is about to be copied for a snapshot, or comes from one.
     pub fn note_snapshot(&self) {
+        self.is_snapshot_requested.store(false, Ordering::Relaxed);
+        self.note_snapshot_triggered();
+    }
+
+    /// A requested snapshot stays due, because openraft ignores a trigger while it writes an earlier one.
+    pub fn note_snapshot_triggered(&self) {
         self.log_len.store(0, Ordering::Relaxed);
         self.bulk_changes.clear();
     }
@@ -187,6 +198,7 @@ impl Applier {
             clock: MonotonicClock::new(SLOW_CLOCK_RATE_TENTHS),
             log_len: AtomicU64::new(0),
             bulk_changes: BulkChanges::default(),
+            is_snapshot_requested: AtomicBool::new(false),
             halt: RwLock::new(None),
             spans: Mutex::default(),
         };
@@ -314,6 +326,7 @@ impl Applier {
     fn apply_command(&self, state: &mut State, entry: &Entry) -> Result<Option<ApplyOutput>, String> {
         let index = entry.index;
         self.check_not_applied(state, entry)?;
+        let semantics_before = state.semantics;
         let applied = match catch_unwind(AssertUnwindSafe(|| (self.engine.apply)(&mut *state, entry))) {
             Ok(applied) => applied,
             // `apply` must not panic. The state is partly changed; no reader sees it before it is replaced.
@@ -328,6 +341,10 @@ impl Applier {
         };
         self.view.clock.observe(state.log_time(), Instant::now());
         state.check_supported(self.engine.supported_semantics).map_err(|reason| format!("log entry {index}: {reason}"))?;
+        if state.semantics != semantics_before {
+            // No start then replays the entries of the previous version.
+            self.view.is_snapshot_requested.store(true, Ordering::Relaxed);
+        }
         Ok(Some(applied))
     }
 
@@ -400,8 +417,8 @@ impl Applier {
         })?;
         if self.view.halt.read().is_none() {
             tracing::warn!(group = %self.group, "a log entry was skipped; the group continues");
-            // Requests a snapshot: the next start then does not need the skipped entry.
-            self.view.log_len.store(u64::MAX / 2, Ordering::Relaxed);
+            // The next start then does not need the skipped entry.
+            self.view.is_snapshot_requested.store(true, Ordering::Relaxed);
         }
         Ok(())
     }

@@ -6,9 +6,10 @@
 use crate::applying::applier::{Applier, Engine, RecordSink, StateView};
 use crate::applying::halt::StoredGroup;
 use crate::fatal_error::Failure;
+use crate::format::records::{decode_meta, encode_snapshot};
 use crate::log_store::LogStore;
 use crate::storage::{EncodedSnapshot, SnapshotError, SnapshotStore};
-use crate::types::{LogId, Membership, RaftEntry, Snapshot, SnapshotMeta, Types, decode_meta, encode_snapshot, index_of};
+use crate::types::{LogId, Membership, RaftEntry, Snapshot, SnapshotMeta, Types, index_of};
 use futures::{Stream, TryStreamExt};
 use openraft::storage::{ApplyResponder, EntryResponder, RaftStateMachine};
 use openraft::{OptionalSend, RaftSnapshotBuilder};
@@ -17,7 +18,7 @@ use spalla_shared::id::{Actor, GroupId};
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot, watch};
 
 /// The recursion depth of expressions is bounded, and states nest as deep as the data of the flows in them. This stack holds the deepest
 /// ones with room to spare.
@@ -33,10 +34,12 @@ const PAUSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Time between two attempts to write a snapshot while too many files are open, or the disk is full.
 const SHORTAGE_DELAY: Duration = Duration::from_secs(1);
 
+#[derive(spalla_shared::SendSync)]
 pub struct StateMachine {
     pub view: Arc<StateView>,
     group: GroupId,
     job_tx: mpsc::Sender<Job>,
+    ended_rx: watch::Receiver<bool>,
     snapshots: SnapshotStore,
     sink: Arc<dyn RecordSink>,
 }
@@ -66,6 +69,7 @@ impl StateMachine {
         let newest = snapshots.newest()?;
         let thread = std::thread::Builder::new().name(format!("apply {group}")).stack_size(STACK_LEN);
         let (loaded_tx, loaded_rx) = std::sync::mpsc::channel();
+        let (ended_tx, ended_rx) = watch::channel(false);
         let spawned = thread.spawn(move || {
             let result = newest.map_or(Ok(()), |snapshot| decode_meta(&snapshot).and_then(|meta| applier.install(&meta, &snapshot)));
             let result = result.and_then(|()| applier.find_skipped());
@@ -73,6 +77,7 @@ impl StateMachine {
             drop(loaded_tx.send(result));
             if is_loaded {
                 run_jobs(&applier, job_rx, &failure);
+                ended_tx.send_replace(true);
             }
         });
         let result = match spawned {
@@ -80,7 +85,7 @@ impl StateMachine {
             Err(error) => Err(format!("cannot start the apply thread: {error}")),
         };
         result.map_err(|reason| snapshots.invalid_content(reason))?;
-        Ok(Self { view, group, job_tx, snapshots, sink })
+        Ok(Self { view, group, job_tx, ended_rx, snapshots, sink })
     }
 
     /// See [`Applier::skip_here`].
@@ -95,7 +100,7 @@ impl StateMachine {
     }
 
     pub fn pauser(&self) -> ApplyPauser {
-        ApplyPauser(self.job_tx.downgrade())
+        ApplyPauser { job_tx: self.job_tx.downgrade(), ended_rx: self.ended_rx.clone() }
     }
 
     async fn run_job(&self, job: impl FnOnce(oneshot::Sender<Result<(), String>>) -> Job) -> io::Result<()> {
@@ -147,15 +152,23 @@ fn run_jobs(applier: &Applier, mut job_rx: mpsc::Receiver<Job>, failure: &Failur
 }
 
 /// Pauses the apply thread of one group. Does not keep the thread running.
-pub struct ApplyPauser(mpsc::WeakSender<Job>);
+pub struct ApplyPauser {
+    job_tx: mpsc::WeakSender<Job>,
+    ended_rx: watch::Receiver<bool>,
+}
 
 impl ApplyPauser {
+    /// Waits for the end of the thread, which follows that of the state machine. False if it has panicked.
+    pub async fn wait_ended(&self) -> bool {
+        self.ended_rx.clone().wait_for(|has_ended| *has_ended).await.is_ok()
+    }
+
     /// Pauses between two entries, so that the records of all earlier ones have been passed to the sink. `None` if the thread has ended or
     /// is too busy.
     pub async fn pause(&self) -> Option<ApplyPause> {
         let (reply_tx, reply_rx) = oneshot::channel();
         let (resume_tx, resume_rx) = std::sync::mpsc::channel();
-        let job_tx = self.0.upgrade()?;
+        let job_tx = self.job_tx.upgrade()?;
         let paused = async {
             job_tx.send(Job::Pause(reply_tx, resume_rx)).await.ok()?;
             reply_rx.await.ok()
@@ -252,16 +265,18 @@ impl RaftSnapshotBuilder<Types> for SnapshotBuilder {
     async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
         let state = self.state.take().ok_or_else(|| io::Error::other("a snapshot builder can be used only once"))?;
         let (meta, group, sink, index) = (self.meta.clone(), self.group.clone(), self.sink.clone(), index_of(&self.meta));
-        let build = move || {
-            // The log may be purged up to a snapshot, so the history derived from it must be durable first.
-            sink.flush(&group, index).map_err(|reason| format!("cannot flush the history: {reason}"))?;
-            let snapshot = encode_snapshot(&meta, &state.to_bytes());
-            Ok::<_, String>(Snapshot { meta, snapshot })
-        };
+        let build = move || flush_and_encode(&group, &*sink, &meta, &state).map(|snapshot| Snapshot { meta, snapshot });
         let built = on_deep_stack(build).await?.map_err(io::Error::other)?;
         write_snapshot(&self.snapshots, index, &built.snapshot).await?;
         Ok(built)
     }
+}
+
+/// Blocks, and needs [a deep stack](on_deep_stack).
+pub fn flush_and_encode(group: &GroupId, sink: &dyn RecordSink, meta: &SnapshotMeta, state: &State) -> Result<EncodedSnapshot, String> {
+    // The log may be purged up to a snapshot, so the history derived from it must be durable first.
+    sink.flush(group, index_of(meta)).map_err(|reason| format!("cannot flush the history: {reason}"))?;
+    Ok(encode_snapshot(meta, &state.to_bytes()))
 }
 
 async fn write_snapshot(snapshots: &SnapshotStore, index: u64, snapshot: &EncodedSnapshot) -> io::Result<()> {

@@ -3,8 +3,9 @@
 
 use crate::applying::state_machine::{ApplyPause, on_deep_stack};
 use crate::error::GroupError;
+use crate::format::records::encode_snapshot;
 use crate::mesh::Mesh;
-use crate::types::{SnapshotMeta, encode_snapshot, index_of};
+use crate::types::{SnapshotMeta, index_of};
 use bytes::Bytes;
 use spalla_engine::State;
 use spalla_shared::id::GroupId;

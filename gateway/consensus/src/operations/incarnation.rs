@@ -2,9 +2,10 @@
 
 use crate::applying::state_machine::on_deep_stack;
 use crate::error::GroupError;
+use crate::format::records::encode_snapshot;
 use crate::mesh::Mesh;
 use crate::operations::membership::failed;
-use crate::types::{LogId, Membership, NO_NODE, RaftVote, SnapshotMeta, encode_snapshot};
+use crate::types::{LogId, Membership, NO_NODE, RaftVote, SnapshotMeta};
 use openraft::BasicNode;
 use spalla_shared::id::GroupId;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,5 +1,5 @@
-//! A change of voters first commits a joint configuration, which needs a majority of the old voters and one of the new. If the leader stops
-//! or times out then, openraft stays in it: a mesh that has grown from two voters to three would still need both old ones.
+//! A change of several voters first commits a joint configuration, which needs a majority of the old voters and one of the new. If the
+//! leader stops or times out then, openraft stays in it: a mesh that has grown from one voter to three would still need the first one.
 
 use crate::replica::Replica;
 use openraft::ChangeMembers;

@@ -87,7 +87,7 @@ impl Mesh {
         if replica.with_metrics(|metrics| metrics.state != ServerState::Leader) {
             return Err(GroupError::NotLeader);
         }
-        // Openraft accepts no writes until another leader is elected, and a gateway without a vote starts no election.
+        // Openraft accepts no writes until the next election, and would let a learner lead.
         let keeps_vote = replica.with_metrics(|metrics| {
             metrics.membership_config.membership().get_joint_config().last().is_some_and(|voters| voters.contains(&to.0))
         });
@@ -114,9 +114,10 @@ fn map_change_result<T>(changed: ChangeResult<T>) -> Result<(), GroupError> {
         Ok(Ok(_)) => Ok(()),
         Err(_) => Err(GroupError::Timeout),
         Ok(Err(RaftError::APIError(ClientWriteError::ForwardToLeader(_)))) => Err(GroupError::NotLeader),
-        Ok(Err(RaftError::APIError(ClientWriteError::ChangeMembershipError(ChangeMembershipError::InProgress(_))))) => {
-            Err(GroupError::InProgress)
-        }
+        // A new leader must first commit an entry of its term. Otherwise its change and one of the previous leader could both take effect.
+        Ok(Err(RaftError::APIError(ClientWriteError::ChangeMembershipError(
+            ChangeMembershipError::InProgress(_) | ChangeMembershipError::UncommittedLeaderLog(_),
+        )))) => Err(GroupError::InProgress),
         Ok(Err(error)) => Err(failed(error)),
     }
 }

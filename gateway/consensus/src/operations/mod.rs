@@ -1,5 +1,6 @@
 //! Operations on groups. The gateway decides when they are carried out.
 
+pub(crate) mod final_snapshot;
 pub(crate) mod group_snapshot;
 pub(crate) mod incarnation;
 pub(crate) mod interrupted_change;

@@ -6,12 +6,10 @@ use crate::applying::applier::{Engine, NullSink, RecordSink};
 use crate::applying::state_machine::{StateMachine, on_deep_stack};
 use crate::error::StartError;
 use crate::fatal_error::Failure;
+use crate::format::records::{decode_meta, encode_snapshot};
 use crate::log_store::LogStore;
 use crate::storage::{DataFolder, EncodedSnapshot, Log, SnapshotStore, stored_groups};
-use crate::types::{
-    LogId, Membership as StoredMembership, NO_NODE, Proposal, RaftEntry, RaftVote, RawBytes, SnapshotMeta, decode_meta, encode_snapshot,
-    index_of,
-};
+use crate::types::{LogId, Membership as StoredMembership, NO_NODE, Proposal, RaftEntry, RaftVote, RawBytes, SnapshotMeta, index_of};
 use bytes::Bytes;
 use openraft::storage::RaftStateMachine;
 use openraft::{BasicNode, EntryPayload, Membership, RaftSnapshotBuilder};

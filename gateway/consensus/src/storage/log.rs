@@ -90,6 +90,7 @@ enum Message {
 /// `None` after the log is closed, so that the files can be opened again.
 type SharedEngine = Arc<RwLock<Option<Engine<FsyncMonitor>>>>;
 
+#[derive(spalla_shared::SendSync)]
 pub struct Log {
     engine: SharedEngine,
     job_tx: mpsc::Sender<Message>,

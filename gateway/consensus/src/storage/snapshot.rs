@@ -96,7 +96,7 @@ impl SnapshotStore {
 
     /// Durably stores `snapshot`, which covers the log up to `index`, and deletes all but the newest two. Blocks.
     pub fn write(&self, index: u64, snapshot: &EncodedSnapshot) -> Result<(), SnapshotError> {
-        let path = self.path.join(format!("{index:020}.snapshot"));
+        let path = self.path_of(index);
         replace_file(&path, &[snapshot.bytes()]).map_err(|source| SnapshotError::Io { path: path.clone(), source })?;
         for old in self.files()?.iter().rev().skip(SNAPSHOTS_KEPT) {
             // Harmless; the next snapshot tries again.
@@ -129,9 +129,18 @@ impl SnapshotStore {
         Ok(Some(snapshot))
     }
 
+    /// Whether a snapshot includes log entry `index`. Blocks.
+    pub fn covers(&self, index: u64) -> Result<bool, SnapshotError> {
+        Ok(self.files()?.pop().is_some_and(|newest| newest >= self.path_of(index)))
+    }
+
     /// The error for a newest snapshot with a valid checksum whose content cannot be used.
     pub fn invalid_content(&self, reason: String) -> SnapshotError {
         SnapshotError::Corrupt { path: self.path.clone(), reason }
+    }
+
+    fn path_of(&self, index: u64) -> PathBuf {
+        self.path.join(format!("{index:020}.snapshot"))
     }
 
     /// Sorted from oldest to newest: file names sort by index.

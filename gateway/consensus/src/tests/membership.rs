@@ -8,12 +8,12 @@ use std::time::Duration;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_interrupted_change_from_two_voters_to_three_is_completed_so_that_one_may_fail() {
+async fn an_interrupted_change_from_one_voter_to_three_is_completed_so_that_the_first_may_fail() {
     let (mut cluster, group) = (Cluster::start(3, Tuning::default()).await, GroupId::mesh());
     let first = cluster.leader().await;
-    let (two, three) = (BTreeSet::from([first, cluster.other(first)].map(NodeId)), BTreeSet::from([1, 2, 3].map(NodeId)));
+    let (one, three) = (BTreeSet::from([NodeId(first)]), BTreeSet::from([1, 2, 3].map(NodeId)));
     within(async {
-        while cluster.running[&NodeId(cluster.leader().await)].set_voters(&group, &two).await.is_err() {
+        while cluster.running[&NodeId(cluster.leader().await)].set_voters(&group, &one).await.is_err() {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
         while cluster.group(first).members().iter().all(|member| member.voter) {

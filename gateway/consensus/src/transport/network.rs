@@ -1,5 +1,6 @@
 //! Sends openraft's requests to one other gateway.
 
+use crate::format::messages::{self, AppendRequest, AppendResponse, TransferRefusal, TransferRequest};
 use crate::storage::EncodedSnapshot;
 use crate::transport::learner_pace::LearnerPace;
 use crate::transport::peers::{PeerConnections, Peers};
@@ -11,7 +12,7 @@ use futures::Stream;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Timeout, Unreachable};
 use openraft::network::{RPCOption, RPCTypes};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::type_config::alias::VoteOf;
 use openraft::{BasicNode, OptionalSend, RaftNetworkFactory, RaftNetworkV2};
@@ -26,7 +27,7 @@ use tokio::sync::Semaphore;
 
 /// Size of all appends without a response. With more, full appends on a slow line would wait for earlier ones until they time out.
 const APPENDS_LEN_MAX: u32 = 256 * 1024;
-/// Appends may wait for the follower's fsync. Heartbeats use openraft's own, shorter limit.
+/// Appends may wait for the follower's fsync.
 const APPEND_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub struct PeerClientFactory {
@@ -41,8 +42,21 @@ impl RaftNetworkFactory<Types> for PeerClientFactory {
 
     async fn new_client(&mut self, target: u64, node: &BasicNode) -> PeerClient {
         self.peers.add_if_missing(NodeId(target), &node.addr);
-        let (group, peers, pace) = (self.group.clone(), self.peers.clone(), self.pace.clone());
-        PeerClient { node: self.node, target: NodeId(target), group, peers, pace, append_budget: Semaphore::new(APPENDS_LEN_MAX as usize) }
+        PeerClient {
+            node: self.node,
+            target: NodeId(target),
+            group: self.group.clone(),
+            peers: self.peers.clone(),
+            pace: self.pace.clone(),
+            append_budget: Semaphore::new(APPENDS_LEN_MAX as usize),
+            append_timeout_min: APPEND_TIMEOUT,
+        }
+    }
+
+    /// Openraft sends no heartbeat while the previous one waits for its response. If that took longer than their interval, a follower with
+    /// a slow disk would start an election.
+    async fn new_heartbeat_client(&mut self, target: u64, node: &BasicNode) -> PeerClient {
+        PeerClient { append_timeout_min: Duration::ZERO, ..self.new_client(target, node).await }
     }
 }
 
@@ -55,6 +69,7 @@ pub struct PeerClient {
     pace: Arc<LearnerPace>,
     /// Limits the bytes of appends in flight; permits are granted in the order of requests.
     append_budget: Semaphore,
+    append_timeout_min: Duration,
 }
 
 impl PeerClient {
@@ -70,13 +85,27 @@ impl PeerClient {
     }
 
     /// Sends one of several appends that may be in flight.
-    async fn append(&self, rpc: AppendEntriesRequest<Types>, timeout: Duration) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
-        let body = wire::encode_request(&self.group, self.target, rpc);
+    async fn append(&self, rpc: AppendEntriesRequest<Types>, timeout: Duration) -> Result<AppendResult<Types>, RPCError<Types>> {
+        let (previous, last) = (rpc.prev_log_id, rpc.last_log_id());
+        let body = wire::encode_request(&self.group, self.target, AppendRequest::from(rpc));
         let len = u32::try_from(body.len()).unwrap_or(APPENDS_LEN_MAX).min(APPENDS_LEN_MAX);
         // The semaphore is never closed.
         let _permit = self.append_budget.acquire_many(len).await;
         let response = self.peers.call(self.target, |connections| &connections.raft, wire::APPEND, body, timeout).await;
-        response.and_then(|bytes| wire::decode_response(&bytes)).map_err(|error| self.rpc_error(error, RPCTypes::AppendEntries, timeout))
+        let response = response.and_then(|bytes| wire::decode_response::<AppendResponse>(&bytes));
+        let result = response.and_then(|response| response.into_result(previous, last).map_err(|reason| RpcError::Failed(reason.into())));
+        result.map_err(|error| self.rpc_error(error, RPCTypes::AppendEntries, timeout))
+    }
+
+    async fn request_vote(
+        &self,
+        action: RPCTypes,
+        method: &str,
+        rpc: VoteRequest<Types>,
+        timeout: Duration,
+    ) -> Result<VoteResponse<Types>, RPCError<Types>> {
+        let response: messages::VoteResponse = self.call_raft(action, method, messages::VoteRequest::from(rpc), timeout).await?;
+        Ok(response.into())
     }
 
     async fn call_raft<Q: Serialize, A: DeserializeOwned>(
@@ -105,9 +134,8 @@ impl RaftNetworkV2<Types> for PeerClient {
         &mut self,
         rpc: AppendEntriesRequest<Types>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
-        let timeout = if rpc.entries.is_empty() { option.hard_ttl() } else { option.hard_ttl().max(APPEND_TIMEOUT) };
-        self.call_raft(RPCTypes::AppendEntries, wire::APPEND, rpc, timeout).await
+    ) -> Result<AppendResult<Types>, RPCError<Types>> {
+        self.append(rpc, option.hard_ttl().max(self.append_timeout_min)).await
     }
 
     /// An append without entries may have to wait for the fsync of earlier ones.
@@ -115,17 +143,17 @@ impl RaftNetworkV2<Types> for PeerClient {
     where
         S: Stream<Item = AppendEntriesRequest<Types>> + OptionalSend + Unpin + 'static,
     {
-        let timeout = option.hard_ttl().max(APPEND_TIMEOUT);
+        let timeout = option.hard_ttl().max(self.append_timeout_min);
         let client = &*self;
         pipeline_appends(client.pace.paced(client.target.0, input), move |rpc| client.append(rpc, timeout))
     }
 
     async fn vote(&mut self, rpc: VoteRequest<Types>, option: RPCOption) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        self.call_raft(RPCTypes::Vote, wire::VOTE, rpc, option.soft_ttl()).await
+        self.request_vote(RPCTypes::Vote, wire::VOTE, rpc, option.soft_ttl()).await
     }
 
     async fn pre_vote(&mut self, rpc: VoteRequest<Types>, option: RPCOption) -> Result<VoteResponse<Types>, RPCError<Types>> {
-        self.call_raft(RPCTypes::Vote, wire::PRE_VOTE, rpc, option.soft_ttl()).await
+        self.request_vote(RPCTypes::PreVote, wire::PRE_VOTE, rpc, option.soft_ttl()).await
     }
 
     async fn full_snapshot(
@@ -151,6 +179,9 @@ impl RaftNetworkV2<Types> for PeerClient {
         request: TransferLeaderRequest<Types>,
         option: RPCOption,
     ) -> Result<TransferLeaderResponse<Types>, RPCError<Types>> {
-        self.call_raft(RPCTypes::TransferLeader, wire::TRANSFER_LEADER, request, option.soft_ttl()).await
+        let request = TransferRequest::from(request);
+        let response: Result<(), TransferRefusal> =
+            self.call_raft(RPCTypes::TransferLeader, wire::TRANSFER_LEADER, request, option.soft_ttl()).await?;
+        Ok(response.map_err(Into::into))
     }
 }

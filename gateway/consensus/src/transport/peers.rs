@@ -32,6 +32,7 @@ pub struct PeerConnections {
     pub calls: Peer,
 }
 
+#[derive(spalla_shared::SendSync)]
 pub struct Peers {
     pub own_node: NodeId,
     tls: RwLock<Tls>,

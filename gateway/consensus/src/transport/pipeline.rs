@@ -11,16 +11,15 @@
 use futures::{Stream, StreamExt};
 use openraft::RaftTypeConfig;
 use openraft::base::{BoxFuture, BoxStream};
-use openraft::entry::RaftEntry;
 use openraft::errors::{NetworkError, RPCError};
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, StreamAppendError, StreamAppendResult};
+use openraft::raft::{AppendEntriesRequest, AppendError};
 use std::future::Future;
 
 /// Appends without a response. More of them would be smaller ones, and each has a cost at both ends. Spacing them out (16 appends, 2 ms
 /// apart) was measured to be slower, on a local network and over a long distance.
 const IN_FLIGHT_MAX: usize = 4;
 
-type AppendResult<C> = Result<StreamAppendResult<C>, RPCError<C>>;
+type AppendResult<C> = Result<openraft::raft::AppendResult<C>, RPCError<C>>;
 pub type AppendResults<'s, C> = BoxFuture<'s, Result<BoxStream<'s, AppendResult<C>>, RPCError<C>>>;
 
 /// Implements [`openraft::RaftNetworkV2::stream_append`]. `send` must start sending when its future is first polled.
@@ -28,20 +27,19 @@ pub fn pipeline_appends<'s, C, S, F>(requests: S, send: impl Fn(AppendEntriesReq
 where
     C: RaftTypeConfig,
     S: Stream<Item = AppendEntriesRequest<C>> + Send + 's,
-    F: Future<Output = Result<AppendEntriesResponse<C>, RPCError<C>>> + Send + 's,
+    F: Future<Output = AppendResult<C>> + Send + 's,
 {
     let mut is_started = false;
     let responses = requests.map(move |request| {
         let is_first = !std::mem::replace(&mut is_started, true);
-        let from = request.prev_log_id.clone();
-        let to = request.entries.last().map(RaftEntry::log_id).or_else(|| from.clone());
+        let to = request.last_log_id();
         let sent = send(request);
         async move {
-            let response = sent.await?.into_stream_result(from, to.clone());
+            let response = sent.await?;
             let is_complete = matches!(&response, Ok(matching) if *matching == to);
             // After a success, a conflict can only mean that appends arrived out of order. Openraft would conclude that the follower has
             // lost entries.
-            if !is_first && matches!(response, Err(StreamAppendError::Conflict(_))) {
+            if !is_first && matches!(response, Err(AppendError::Conflict { .. })) {
                 return Err(RPCError::Network(NetworkError::from_string("appends arrived out of order")));
             }
             Ok((response, is_complete))
@@ -65,12 +63,13 @@ mod tests {
     use crate::types::{LogId, RaftVote, Types};
     use futures::FutureExt;
     use openraft::EntryPayload;
+    use openraft::entry::RaftEntry;
     use parking_lot::Mutex;
     use std::collections::VecDeque;
     use std::sync::Arc;
     use tokio::sync::oneshot;
 
-    type Response = Result<AppendEntriesResponse<Types>, RPCError<Types>>;
+    type Response = AppendResult<Types>;
 
     /// The index before its first entry, and the sender for the response.
     type SentRequest = (Option<u64>, oneshot::Sender<Response>);
@@ -103,6 +102,10 @@ mod tests {
         LogId::new_term_index(1, index)
     }
 
+    fn conflict(index: u64) -> AppendError<Types> {
+        AppendError::Conflict { log_id: id(index), hint: None }
+    }
+
     /// Requests with one entry each, after index 0, 1, 2 and so on.
     fn requests(count: u64) -> impl Stream<Item = AppendEntriesRequest<Types>> + Send + Unpin {
         futures::stream::iter((0..count).map(|n| AppendEntriesRequest {
@@ -128,9 +131,9 @@ mod tests {
         let mut responses = responses_of(&sent_requests, 6).await;
         assert!(responses.next().now_or_never().is_none());
         assert_eq!(sent_requests.in_flight(), [Some(0), Some(1), Some(2), Some(3)], "up to the limit, in order");
-        sent_requests.respond(1, Ok(AppendEntriesResponse::Success));
+        sent_requests.respond(1, Ok(Ok(Some(id(2)))));
         assert!(responses.next().now_or_never().is_none(), "responses are returned in order too");
-        sent_requests.respond(0, Ok(AppendEntriesResponse::Success));
+        sent_requests.respond(0, Ok(Ok(Some(id(1)))));
         assert_eq!(matching(responses.next().now_or_never()), 1);
         assert_eq!(matching(responses.next().now_or_never()), 2);
         assert!(responses.next().now_or_never().is_none());
@@ -142,10 +145,10 @@ mod tests {
         let sent_requests = SentRequests::default();
         let mut responses = responses_of(&sent_requests, 3).await;
         assert!(responses.next().now_or_never().is_none());
-        sent_requests.respond(1, Ok(AppendEntriesResponse::Success));
-        sent_requests.respond(0, Ok(AppendEntriesResponse::Conflict));
+        sent_requests.respond(1, Ok(Ok(Some(id(2)))));
+        sent_requests.respond(0, Ok(Err(conflict(0))));
         let first = responses.next().await.expect("an response").expect("was sent");
-        assert_eq!(first, Err(StreamAppendError::Conflict(id(0))), "the first response shows what the follower lacks");
+        assert_eq!(first, Err(conflict(0)), "the first response shows what the follower lacks");
         assert!(responses.next().await.is_none());
     }
 
@@ -155,8 +158,8 @@ mod tests {
         let sent_requests = SentRequests::default();
         let mut responses = responses_of(&sent_requests, 3).await;
         assert!(responses.next().now_or_never().is_none());
-        sent_requests.respond(1, Ok(AppendEntriesResponse::Conflict));
-        sent_requests.respond(0, Ok(AppendEntriesResponse::Success));
+        sent_requests.respond(1, Ok(Err(conflict(1))));
+        sent_requests.respond(0, Ok(Ok(Some(id(1)))));
         assert_eq!(matching(responses.next().now_or_never()), 1);
         assert!(matches!(responses.next().await, Some(Err(RPCError::Network(_)))));
         assert!(responses.next().await.is_none());

@@ -5,6 +5,7 @@
 //!   ^------ ChunkResponse: the next offset -------'
 //! ```
 
+use crate::format::records::Vote;
 use crate::storage::EncodedSnapshot;
 use crate::types::{RaftVote, RawBytes};
 use serde::{Deserialize, Serialize};
@@ -28,7 +29,7 @@ const SNAPSHOT_LEN_MAX: u64 = 1024 * 1024 * 1024;
 /// A part of a snapshot. A chunk without data asks for the offset to continue at.
 #[derive(Serialize, Deserialize)]
 pub struct SnapshotChunk {
-    pub vote: RaftVote,
+    pub vote: Vote,
     transfer: TransferId,
     offset: u64,
     data: RawBytes,
@@ -46,7 +47,7 @@ pub enum ChunkResponse {
     /// Everything before `next_offset` has been received.
     Continue { next_offset: u64 },
     /// The last chunk was received. The snapshot is installed, unless this vote is higher than the sender's.
-    Finished { vote: RaftVote },
+    Finished { vote: Vote },
 }
 
 /// Sends `snapshot` and returns the receiver's vote. `send_chunk` sends one chunk within the given time.
@@ -69,9 +70,9 @@ where
     loop {
         let sent_at = Instant::now();
         let timeout = if offset + data.len() == bytes.len() { install_timeout } else { CHUNK_TIMEOUT };
-        let chunk = SnapshotChunk { vote, transfer: transfer.clone(), offset: offset as u64, data: RawBytes(data.clone()) };
+        let chunk = SnapshotChunk { vote: vote.into(), transfer: transfer.clone(), offset: offset as u64, data: RawBytes(data.clone()) };
         match send_chunk(chunk, timeout).await? {
-            ChunkResponse::Finished { vote } => return Ok(vote),
+            ChunkResponse::Finished { vote } => return Ok(vote.into()),
             ChunkResponse::Continue { next_offset } => {
                 let next = usize::try_from(next_offset).ok().filter(|next| *next < bytes.len());
                 let next = next.filter(|next| data.is_empty() || *next > offset);
@@ -125,7 +126,18 @@ impl PartialSnapshot {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::format::tests::{as_recorded, leader};
     use parking_lot::Mutex;
+
+    #[test]
+    fn chunks_have_the_released_bytes() {
+        let (vote, transfer) = (Vote::from(leader()), TransferId { len: 1000, checksum: 77 });
+        let chunk = as_recorded("snapshot-chunk", SnapshotChunk { vote, transfer, offset: 0, data: RawBytes("chunk".into()) });
+        let mut partial = PartialSnapshot::default();
+        assert_eq!(partial.add(&chunk), Ok(None));
+        as_recorded("snapshot-continue", ChunkResponse::Continue { next_offset: partial.next_offset() });
+        as_recorded("snapshot-finished", ChunkResponse::Finished { vote: chunk.vote });
+    }
 
     #[test]
     fn chunks_grow_with_high_latency_and_shrink_with_low_bandwidth() {
@@ -142,7 +154,7 @@ mod tests {
         let first_chunk = |len| {
             let transfer = TransferId { len, checksum: Default::default() };
             PartialSnapshot::default().add(&SnapshotChunk {
-                vote: RaftVote::new(1, 1),
+                vote: RaftVote::new(1, 1).into(),
                 transfer,
                 offset: 0,
                 data: RawBytes(vec![7].into()),
@@ -167,7 +179,7 @@ mod tests {
             match partial.add(&chunk)? {
                 Some(bytes) => {
                     *complete.lock() = Some(bytes);
-                    Ok(ChunkResponse::Finished { vote })
+                    Ok(ChunkResponse::Finished { vote: vote.into() })
                 }
                 None => Ok(ChunkResponse::Continue { next_offset: partial.next_offset() }),
             }
