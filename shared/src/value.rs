@@ -13,10 +13,15 @@ use std::cmp::Ordering;
 use std::fmt;
 use std::sync::Arc;
 
-/// Maximum nesting of a value that is deserialized. It bounds every recursion over a value.
+/// Maximum nesting of a document, and of the result of an expression. The readers of JSON have the same limit.
 pub const DEPTH_MAX: usize = 128;
+/// Maximum nesting of the data of flows and events. It leaves room for the records, batches and responses that carry the data as JSON.
+pub const DATA_DEPTH_MAX: usize = 100;
+/// Maximum nesting of a value that is deserialized. What is in a log or a snapshot must decode again, also a result inside a template
+/// that was stored before its depth was checked.
+const STORED_DEPTH_MAX: usize = 3 * DEPTH_MAX;
 
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, crate::SendSync)]
 pub enum Value {
     #[default]
     Null,
@@ -142,6 +147,14 @@ impl Value {
     pub fn from_json(text: &str) -> Result<Self, String> {
         serde_json::from_str(text).map_err(|error| error.to_string())
     }
+    /// Whether lists and objects are nested at most `levels` deep. Recurses no deeper than that.
+    pub fn nests_within(&self, levels: usize) -> bool {
+        match self {
+            Self::Array(items) => levels > 0 && items.iter().all(|item| item.nests_within(levels - 1)),
+            Self::Object(fields) => levels > 0 && fields.values().all(|item| item.nests_within(levels - 1)),
+            _ => true,
+        }
+    }
     /// An estimate of the value's size in bytes that is the same in every build. Size limits of payloads use it.
     pub fn size(&self) -> usize {
         match self {
@@ -265,9 +278,9 @@ impl Serialize for Value {
 }
 
 impl<'de> Deserialize<'de> for Value {
-    /// Returns an error if the data nests deeper than [`DEPTH_MAX`], in any format.
+    /// Returns an error if the data nests deeper than any that Spalla stores, in any format.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        ValueSeed { levels: DEPTH_MAX }.deserialize(deserializer)
+        ValueSeed { levels: STORED_DEPTH_MAX }.deserialize(deserializer)
     }
 }
 
@@ -353,16 +366,14 @@ mod tests {
     #[test]
     fn nesting_beyond_the_limit_is_rejected() {
         let nested = |depth: usize| format!("{}1{}", "[".repeat(depth), "]".repeat(depth));
-        let mut bytes = Vec::new();
-        // serde_json has its own limit of 128; CBOR shows that ours holds for any format.
-        for (depth, accepted) in [(DEPTH_MAX - 1, true), (DEPTH_MAX, true), (DEPTH_MAX + 1, false)] {
-            bytes.clear();
-            bytes.extend(std::iter::repeat_n(0x81, depth));
-            bytes.push(0x01);
-            let read: Result<Value, _> = ciborium::from_reader(bytes.as_slice());
-            assert_eq!(read.is_ok(), accepted, "{depth}");
-        }
-        assert!(Value::from_json(&nested(DEPTH_MAX - 1)).is_ok());
+        let decode = |depth: usize| {
+            let stored = [vec![crate::envelope::VERSION], vec![0x81; depth], vec![0x01]].concat();
+            let thread = std::thread::Builder::new().stack_size(16 << 20);
+            thread.spawn(move || crate::envelope::decode::<Value>(&stored).is_ok()).unwrap().join().unwrap()
+        };
+        assert_eq!([STORED_DEPTH_MAX, STORED_DEPTH_MAX + 1, 100_000].map(decode), [true, false, false]);
+        let deepest = Value::from_json(&nested(DEPTH_MAX - 1)).unwrap();
+        assert!(deepest.nests_within(DEPTH_MAX - 1) && !deepest.nests_within(DEPTH_MAX - 2));
         assert!(Value::from_json(&nested(100_000)).is_err());
     }
 

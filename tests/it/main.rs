@@ -17,6 +17,7 @@ mod cloud;
 mod connection_rules;
 mod connections;
 mod conventions;
+mod deep_nesting;
 mod deletion;
 mod devices;
 mod disaster_recovery;

@@ -97,7 +97,7 @@ impl Format {
 /// `None` if the payload is not a single CBOR item. Text can begin like CBOR: `closed` begins with the CBOR text `los`.
 fn read_cbor<T: serde::de::DeserializeOwned>(payload: &[u8]) -> Option<T> {
     let mut rest = payload;
-    ciborium::from_reader(&mut rest).ok().filter(|_| rest.is_empty())
+    ciborium::de::from_reader_with_recursion_limit(&mut rest, crate::value::DEPTH_MAX).ok().filter(|_| rest.is_empty())
 }
 
 #[cfg(test)]

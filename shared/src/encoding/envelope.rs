@@ -5,6 +5,8 @@ use serde::de::DeserializeOwned;
 
 /// Version of the envelope. A reader rejects any other version.
 pub const VERSION: u8 = 1;
+/// Levels of CBOR: those of the deepest value, and of the types around it. A thread that decodes needs a stack of several MiB for them.
+const DEPTH_MAX: usize = 512;
 
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub enum DecodeError {
@@ -30,5 +32,5 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, DecodeError> {
     if *version != VERSION {
         return Err(DecodeError::Version(*version));
     }
-    ciborium::from_reader(body).map_err(|error| DecodeError::Body(error.to_string()))
+    ciborium::de::from_reader_with_recursion_limit(body, DEPTH_MAX).map_err(|error| DecodeError::Body(error.to_string()))
 }

@@ -23,6 +23,7 @@ use spalla_engine::{Accepted, ClientAuditAction, Command, Rejection, State};
 use spalla_shared::event::{DATA_SIZE_MAX, Event};
 use spalla_shared::id::Actor;
 use spalla_shared::time::Timestamp;
+use spalla_shared::value::DATA_DEPTH_MAX;
 use spalla_shared::webhook::Webhook;
 use spalla_systems::secrets::{Secret, SecretError, SecretFolder};
 use std::collections::BTreeMap;
@@ -193,6 +194,10 @@ impl Webhooks {
         let Some(event) = call.event(webhook, &id).map_err(WebhookError::Invalid)? else { return Ok(WebhookOutcome::Ignored) };
         if event.data.size() > DATA_SIZE_MAX {
             return Err(WebhookError::TooLarge(event.data.size()));
+        }
+        if !event.data.nests_within(DATA_DEPTH_MAX) {
+            let advice = "select what flows need with `data` in the webhook";
+            return Err(WebhookError::Invalid(format!("the data of the event is nested deeper than {DATA_DEPTH_MAX} levels; {advice}")));
         }
         let id = event.id.clone();
         let event = Event { time: group.now(), ..event };

@@ -7,7 +7,7 @@
 //! An opening device command is attempted at most once: the attempt is in the log before the command is published.
 
 use super::context::ApplyContext;
-use super::trace;
+use super::{data_depth, trace};
 use crate::command::{Accepted, Reply};
 use crate::state::effect::{Attempt, Effect, EffectClass, Executor, Outcome, Owner, Repeat, Request};
 use crate::state::index::OwnedItem;
@@ -108,6 +108,9 @@ pub fn handle_outcome(context: &mut ApplyContext, id: EffectId, outcome: &Outcom
     let (action, result) = match outcome {
         Outcome::Done { output } if output.size() > DATA_SIZE_MAX => {
             (AuditAction::EffectFailed, Err(Problem::spalla("limit", 413, format!("the output is larger than {DATA_SIZE_MAX} bytes"))))
+        }
+        Outcome::Done { output } if let Err(why) = data_depth::check(context.state.rules(), output, "output") => {
+            (AuditAction::EffectFailed, Err(Problem::spalla("limit", 413, why)))
         }
         Outcome::Done { output } => {
             let result = context.reactions.output_received(context, &effect.request, output);

@@ -4,6 +4,7 @@
 pub mod attachments;
 pub mod caller;
 pub mod context;
+pub(crate) mod data_depth;
 pub mod dedupe;
 pub mod difference;
 pub mod duty;

@@ -4,7 +4,7 @@ pub(crate) mod doors;
 
 use crate::Rejection;
 use crate::command::{Accepted, Reply};
-use crate::core::dedupe;
+use crate::core::{data_depth, dedupe};
 use crate::doors::door_control;
 use crate::emergencies::{muster, plans};
 use crate::flows::interpreter::Interpreter;
@@ -38,6 +38,7 @@ pub(crate) fn handle(interpreter: &mut Interpreter, event: &Event, historical: b
     if event.data.size() > DATA_SIZE_MAX {
         return Err(Rejection::new("limit", format!("the event's data is larger than {DATA_SIZE_MAX} bytes")));
     }
+    data_depth::check(interpreter.context.state.rules(), &event.data, "event data").map_err(|why| Rejection::new("limit", why))?;
     if !dedupe::insert_if_new(interpreter.context, dedupe::event_key(event)) {
         interpreter.context.state.counters.duplicate_events += 1;
         return Ok(Accepted::Duplicate);

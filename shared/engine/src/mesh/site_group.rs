@@ -8,6 +8,7 @@ use super::connectivity;
 use crate::Rejection;
 use crate::command::{Accepted, AccessSnapshot, Reply, SiteCommand};
 use crate::core::context::ApplyContext;
+use crate::core::data_depth;
 use crate::core::dedupe;
 use crate::core::relay;
 use crate::declare::{deletion, deploy};
@@ -135,6 +136,7 @@ fn remove_nodes(context: &mut ApplyContext, nodes: &[NodeId]) -> Reply {
 
 /// Handles a device event, and queues it for the mesh group.
 fn handle_offline(interpreter: &mut Interpreter, event: &Event, historical: bool, known: Option<&AccessSnapshot>) -> Reply {
+    data_depth::check(interpreter.context.state.rules(), &event.data, "event data").map_err(|why| Rejection::new("limit", why))?;
     let new = dedupe::find(interpreter.context, &dedupe::event_key(event)).is_none();
     let named = if new { passage::name_person(interpreter.context, event) } else { None };
     let event = named.as_ref().unwrap_or(event);
@@ -151,6 +153,7 @@ fn forward(context: &mut ApplyContext, event: &Event, historical: bool) -> Reply
     if event.data.size() > DATA_SIZE_MAX {
         return Err(Rejection::new("limit", format!("the event's data is larger than {DATA_SIZE_MAX} bytes")));
     }
+    data_depth::check(context.state.rules(), &event.data, "event data").map_err(|why| Rejection::new("limit", why))?;
     if !dedupe::insert_if_new(context, dedupe::forward_key(event)) {
         return Ok(Accepted::Duplicate);
     }

@@ -2,6 +2,7 @@
 
 use crate::Rejection;
 use crate::command::Answer;
+use crate::core::data_depth;
 use crate::legacy::Rules;
 use crate::state::register::Finding;
 use crate::state::work_item::{Check, WorkItem, WorkItemKind};
@@ -43,6 +44,7 @@ pub(super) fn fill(rules: Rules, item: &WorkItem, answer: &Answer) -> Result<Fil
     if answer.answers.size() > DATA_SIZE_MAX || answer.checks.size() > DATA_SIZE_MAX {
         return Err(invalid(format!("the answers are larger than {DATA_SIZE_MAX} bytes")));
     }
+    data_depth::check(rules, &answer.answers, "answers").map_err(invalid)?;
     let answers = match &item.kind {
         WorkItemKind::Task { form, .. } if item.form.ask.is_empty() => {
             let form = if rules.checks_formats_of_fields() { form.clone() } else { field::without_formats(form) };

@@ -65,8 +65,9 @@ impl TemplateRenderer for Jinja {
         if result.is_undefined() {
             return Ok(None);
         }
-        let json = serde_json::to_value(&result).map_err(|error| error.to_string())?;
-        serde_json::from_value(json).map(Some).map_err(|error| error.to_string())
+        let json = serde_json::to_string(&result).map_err(|error| error.to_string())?;
+        // As text, whose reader limits the nesting.
+        spalla_shared::value::Value::from_json(&json).map(Some)
     }
 }
 

@@ -14,7 +14,7 @@ use spalla_shared::id::DeviceId;
 use spalla_shared::time::Timestamp;
 use spalla_shared::time_zone::DeviceClock;
 use spalla_shared::topic::DeviceTopic;
-use spalla_shared::value::{DEPTH_MAX, Object, Value};
+use spalla_shared::value::{DATA_DEPTH_MAX, Object, Value};
 use std::sync::Arc;
 
 /// Longest event id, bytes: it becomes a deduplication key in the replicated state.
@@ -207,7 +207,7 @@ fn value(payload: &[u8], last_used: Option<Format>) -> Result<(Format, Value), D
         tracing::debug!(%problem, "a part of a device message was ignored");
     }
     let body = read.value;
-    if !nests_within(&body, DEPTH_MAX) {
+    if !body.nests_within(DATA_DEPTH_MAX) {
         return Err(DecodeError::Invalid("the payload is nested too deeply"));
     }
     Ok((format, body))
@@ -222,15 +222,6 @@ fn time(field: Option<&Value>, clock: &DeviceClock) -> Result<Option<Timestamp>,
             None => Err(DecodeError::Invalid("`time` must be a date and time such as 2026-11-23T09:00:00, or Unix milliseconds")),
         },
         Some(_) => Err(DecodeError::Invalid("`time` must be a date and time such as 2026-11-23T09:00:00, or Unix milliseconds")),
-    }
-}
-
-/// The decoders limit the depth (128 for JSON, 256 for CBOR), so this recursion is bounded.
-fn nests_within(value: &Value, depth: usize) -> bool {
-    match value {
-        Value::Array(items) => depth > 0 && items.iter().all(|item| nests_within(item, depth - 1)),
-        Value::Object(fields) => depth > 0 && fields.values().all(|item| nests_within(item, depth - 1)),
-        _ => true,
     }
 }
 
@@ -254,8 +245,8 @@ mod tests {
             assert!(matches!(decode_event(bad, &DeviceClock::utc()), Err(DecodeError::Invalid(_))), "{bad:?}");
         }
         assert_eq!(decode_event(&vec![b' '; PAYLOAD_LEN_MAX + 1], &DeviceClock::utc()), Err(DecodeError::Oversize));
-        // 200 nested CBOR arrays: within the decoder's limit, but beyond ours.
-        let mut deep = vec![0x81; 200];
+        // 110 nested CBOR arrays: within the decoder's limit, but beyond ours.
+        let mut deep = vec![0x81; 110];
         deep.push(0);
         assert!(matches!(decode_state(&deep, None, &DeviceClock::utc()), Err(DecodeError::Invalid(_))));
     }

@@ -14,12 +14,12 @@ impl Interpreter<'_, '_> {
             Some(with) => self.evaluate_template(cursor, with, &input, &[])?,
             None => input.clone(),
         };
-        check_value(&arguments, function.input.schema.as_ref(), "with")?;
+        check_value(self.context.state.rules(), &arguments, function.input.schema.as_ref(), "with")?;
         let inner = match &function.input.from {
             Some(from) => self.evaluate_template(cursor, from, &arguments, &[])?,
             None => arguments,
         };
-        check_size(&inner, VALUE_SIZE_MAX, "input")?;
+        check_size(self.context.state.rules(), &inner, VALUE_SIZE_MAX, "input")?;
         if let Some(frame) = cursor.top_mut() {
             frame.caller_input = Some(Box::new(std::mem::replace(&mut frame.input, inner.clone())));
         }

@@ -69,7 +69,7 @@ impl Interpreter<'_, '_> {
             return Err(Rejection::new("limit", format!("{INSTANCES_MAX} instances are running, the maximum: retry when some have ended")));
         }
         let invalid = |problem: Problem| Rejection::new("invalid", problem.detail.as_deref().unwrap_or(&problem.title));
-        check_value(&new.input, plan.input.schema.as_ref(), "input").map_err(invalid)?;
+        check_value(self.context.state.rules(), &new.input, plan.input.schema.as_ref(), "input").map_err(invalid)?;
         reach::check_start(self.context.state, &plan, &new.input, &new.lineage.reach)?;
         self.host.check_start(self.context.state, &new)?;
         let site = self.context.state.site_of_start(&plan, &new.input, new.site.clone());
@@ -171,7 +171,7 @@ impl Interpreter<'_, '_> {
     fn flow_input(&mut self, start: Start, raw: &Value) -> Result<Value, Problem> {
         let Some(from) = &start.plan.input.from else { return Ok(raw.clone()) };
         let input = self.evaluate_static_template(start, from, raw)?;
-        check_size(&input, VALUE_SIZE_MAX, "input")?;
+        check_size(self.context.state.rules(), &input, VALUE_SIZE_MAX, "input")?;
         Ok(input)
     }
 
@@ -224,7 +224,7 @@ impl Interpreter<'_, '_> {
         let Some(expression) = expression else { return Ok(None) };
         let variables = self.flow_variables(start, expression, input);
         let value = self.budget.evaluate(expression, input, &borrowed(&variables))?;
-        check_size(&value, 256, "key")?;
+        check_size(self.context.state.rules(), &value, 256, "key")?;
         Ok(match value {
             Value::Null => None,
             value => Some(value.to_text()),

@@ -37,11 +37,11 @@ pub fn handle(interpreter: &mut Interpreter, id: &InstanceId, action: &OperatorA
         OperatorAction::Trust if instance.lineage.doubt.is_none() => return Ok(Accepted::Duplicate),
         OperatorAction::Trust => (AuditAction::OperatorTrust, Value::Null),
         OperatorAction::Skip { output } => {
-            check_value_size(output, VALUE_SIZE_MAX, "output")?;
+            check_value_size(interpreter, output, VALUE_SIZE_MAX, "output")?;
             (AuditAction::OperatorSkip, output.clone())
         }
         OperatorAction::SetContext { context } => {
-            check_value_size(context, CONTEXT_SIZE_MAX, "$context")?;
+            check_value_size(interpreter, context, CONTEXT_SIZE_MAX, "$context")?;
             (AuditAction::OperatorSetContext, context.clone())
         }
     };
@@ -71,8 +71,9 @@ pub fn handle(interpreter: &mut Interpreter, id: &InstanceId, action: &OperatorA
     Ok(Accepted::Applied)
 }
 
-fn check_value_size(value: &Value, size_max: usize, what: &str) -> Result<(), Rejection> {
-    check_size(value, size_max, what).map_err(|problem| Rejection::new("limit", problem.detail.as_deref().unwrap_or("too large")))
+fn check_value_size(interpreter: &Interpreter, value: &Value, size_max: usize, what: &str) -> Result<(), Rejection> {
+    check_size(interpreter.context.state.rules(), value, size_max, what)
+        .map_err(|problem| Rejection::new("limit", problem.detail.as_deref().unwrap_or("too large")))
 }
 
 /// Stops the instance from stepping. Its effects and timers continue, and their results are kept until it resumes.

@@ -3,6 +3,11 @@
 use super::Rules;
 
 impl Rules {
+    /// The data of flows and events has a limit for its nesting. Before, it could grow until no snapshot could be decoded.
+    pub fn limits_depth_of_data(self) -> bool {
+        self.0 >= 5
+    }
+
     /// Schedules follow the time of day that the leader reports. Before, they followed the time of the log.
     pub fn has_time_of_day(self) -> bool {
         self.0 >= 4

@@ -10,7 +10,7 @@ const ZONE: &str = "BEGIN:VTIMEZONE\nTZID:(UTC+01:00) Berlin\\, Rome\n\
 /// `|` separates events, which have the UID 1 unless they state one.
 fn calendar(events: &str) -> Value {
     let events: Vec<String> = events.split('|').map(|lines| format!("BEGIN:VEVENT\n{lines}\nUID:1\nEND:VEVENT")).collect();
-    let text = format!("\u{feff}BEGIN:VCALENDAR\n{}\n{ZONE}\nEND:VCALENDAR\n", events.join("\n")).replace('\n', "\r\n");
+    let text = format!("BEGIN:VCALENDAR\n{}\n{ZONE}\nEND:VCALENDAR\n", events.join("\n")).replace('\n', "\r\n");
     assert!(is_calendar(&text));
     let now = crate::time::Timestamp::parse_rfc3339("2026-03-20T12:00:00Z").unwrap();
     read_whole(&text, &View::new(TimeZone::get("America/Los_Angeles").unwrap(), now)).unwrap()
@@ -92,4 +92,11 @@ fn people_and_texts_are_complete_and_alarms_change_nothing() {
         event.get("attendees").unwrap().to_json(),
         r#"[{"answer":"accepted","email":"vera@vogel.example","name":"Vogel: Vera; Ing."}]"#
     );
+}
+
+#[test]
+fn deeply_nested_parts_cost_no_other_event() {
+    let parts = "BEGIN:VALARM\n".repeat(20_000) + &"END:VALARM\n".repeat(20_000);
+    let read = calendar(&format!("UID:deep\nDTSTART:20261218T080000Z\n{parts}|DTSTART:20261218T090000Z"));
+    assert!(listed(&read, "events", &["start"]).contains("12-18T09:00"), "{read}");
 }

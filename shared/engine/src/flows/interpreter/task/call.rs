@@ -190,7 +190,7 @@ impl Interpreter<'_, '_> {
         };
         for (value, what) in [(Some(&headers), "headers"), (Some(&query), "query"), (body.as_ref(), "body")] {
             if let Some(value) = value {
-                check_size(value, PAYLOAD_SIZE_MAX, what)?;
+                check_size(self.context.state.rules(), value, PAYLOAD_SIZE_MAX, what)?;
             }
         }
         let authentication = match &call.authentication {

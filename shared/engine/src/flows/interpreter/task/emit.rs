@@ -36,7 +36,7 @@ impl Interpreter<'_, '_> {
     }
 
     fn event_of(&mut self, cursor: &Cursor, fields: &Value) -> Result<Event, Problem> {
-        check_size(fields, PAYLOAD_SIZE_MAX, "event")?;
+        check_size(self.context.state.rules(), fields, PAYLOAD_SIZE_MAX, "event")?;
         let text = |name: &str| fields.get(name).filter(|value| !value.is_null()).map(Value::to_text);
         let kind = text("type").ok_or_else(|| Problem::standard("validation", 400, "the event has no `type`"))?;
         let key = &cursor.plan.key;
