@@ -13,7 +13,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 use tower::ServiceExt;
 
-#[derive(Clone)]
+#[derive(Clone, spalla_shared::SendSync)]
 pub struct Client {
     transport: Transport,
     token: Option<String>,
@@ -39,8 +39,6 @@ enum Transport {
 pub struct OptionalPart;
 
 impl Client {
-    pub const USER_AGENT: &str = "spalla";
-
     /// `base`: scheme, host and port, without `/api/v1`.
     pub fn http(http: reqwest::Client, base: &str) -> Self {
         Self {
@@ -104,7 +102,7 @@ impl Client {
         let authorization = self.token.as_ref().map(|token| (header::AUTHORIZATION, format!("Bearer {token}")));
         let content_type = media_type.map(|media_type| (header::CONTENT_TYPE, media_type.to_owned()));
         let mut headers = HeaderMap::new();
-        headers.insert(header::USER_AGENT, HeaderValue::from_static(Self::USER_AGENT));
+        headers.insert(header::USER_AGENT, HeaderValue::from_static("spalla"));
         for (name, value) in self.headers.iter().cloned().chain(authorization).chain(content_type) {
             headers.insert(name, HeaderValue::try_from(value).map_err(invalid)?);
         }

@@ -1,9 +1,9 @@
-//! Adapts flows that rely on the first release. A deployed flow and its file get the same changes, so the file still applies as unchanged.
+//! Adapts deployed flows that rely on the first release, when their data is converted.
 
 use crate::command_output;
 use serde_json::Value;
 use spalla_shared::event::DEVICE_EVENTS;
-use spalla_shared::flow::{self, document, expression_part};
+use spalla_shared::flow::{self, expression_part};
 use spalla_shared::value::Value as Document;
 
 /// Reasons and warnings in decisions at doors.
@@ -23,23 +23,7 @@ const OLD_OUTPUT: &str = "(def stage: if . == \"delivered\" then \"transported\"
     old | if type == \"object\" and (.detail | type) == \"object\" \
     then .detail |= with_entries(if .key | contains(\"/\") then .value |= old else . end) else . end)";
 
-/// Writes each flow in a file anew that needs a change. All other documents stay as they are.
-pub(crate) fn translate_text(text: String) -> String {
-    let may_be_old = |text: &str| {
-        let mut words = SHIPPED.into_iter().chain(["transported", ".said"]).chain(REASONS.iter().map(|(old, _)| *old));
-        text.contains("dsl") && words.any(|word| text.contains(word))
-    };
-    if !may_be_old(&text) {
-        return text;
-    }
-    let translated = |part: &str| {
-        let source = document::read(may_be_old(part).then_some(part)?).ok()?;
-        Some(format!("\n{}", spalla_shared::yaml::text(&Value::from(&translate(&source.value)?))))
-    };
-    text.split("\n---").map(|part| translated(part).unwrap_or_else(|| part.to_owned())).collect::<Vec<_>>().join("\n---")
-}
-
-/// `None` if the flow needs no change, or would not compile: errors must point into the text that its author wrote.
+/// `None` if the flow needs no change, or would not compile with it.
 pub(crate) fn translate(original: &Document) -> Option<Document> {
     let (mut flow, text) = (Value::from(original), original.to_json());
     let is_shipped = flow["document"]["namespace"] == "spalla" && SHIPPED.iter().any(|name| flow["document"]["name"] == *name);
@@ -103,12 +87,16 @@ fn rename_reasons(flow: &mut Value) {
 /// Edits the `with` of each filter for events whose type begins with `prefix`.
 fn each_filter(flow: &mut Value, prefix: &str, edit: &dyn Fn(&mut Value)) {
     walk(flow, &|part| {
-        let pointers = ["one/with", "any/*/with", "all/*/with"].map(|path| crate::fields::pointers(part, path));
-        for pointer in pointers.concat() {
-            if let Some(filter) = part.pointer_mut(&pointer)
-                && filter["type"].as_str().is_some_and(|kind| kind.starts_with(prefix))
-            {
-                edit(filter);
+        for strategy in ["one", "any", "all"] {
+            let filters = match part.get_mut(strategy) {
+                Some(Value::Array(filters)) => filters.as_mut_slice(),
+                Some(filter) => std::slice::from_mut(filter),
+                None => continue,
+            };
+            for filter in filters.iter_mut().filter_map(|filter| filter.get_mut("with")) {
+                if filter["type"].as_str().is_some_and(|kind| kind.starts_with(prefix)) {
+                    edit(filter);
+                }
             }
         }
     });

@@ -1,10 +1,10 @@
 //! Reads the files and values that arguments name.
 
 use crate::cli::error::usage_error;
-use crate::cli::text_file;
 use anyhow::{Context, Result, bail};
 use serde_json::Value;
 use spalla_shared::resource::{self, Resource};
+use spalla_shared::text_file;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
@@ -66,13 +66,9 @@ pub fn library_text(path: &Path) -> Option<String> {
 
 /// Reads a file, an item of the library, or standard input for `-`.
 pub fn read_text(path: &Path) -> Result<String> {
-    read_as_written(path).map(spalla_compat::documents::resources)
-}
-
-fn read_as_written(path: &Path) -> Result<String> {
     if path == Path::new("-") {
         let mut bytes = Vec::new();
-        return std::io::stdin().read_to_end(&mut bytes).and_then(|_| text_file::decode(&bytes)).context("standard input");
+        return std::io::stdin().read_to_end(&mut bytes).and_then(|_| text_file::decode_unicode(&bytes)).context("standard input");
     }
     library_text(path).map_or_else(|| text_file::read(path).with_context(|| path.display().to_string()), Ok)
 }

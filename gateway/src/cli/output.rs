@@ -150,7 +150,7 @@ pub fn cell(value: &impl Serialize) -> String {
 
 /// Prints JSON with sorted keys.
 pub fn json(value: &impl Serialize) {
-    outln!("{:#}", spalla_compat::command_line::extend_output(json!(value)));
+    outln!("{:#}", json!(value));
 }
 
 /// Warns on standard error if the data may be outdated.

@@ -6,12 +6,16 @@
 //! ```
 
 mod broker;
+mod exchange;
 mod names;
 mod replay;
 mod state;
 mod tree;
 
+pub use exchange::{Network, PREFIX, SnapshotService};
+
 use anyhow::{Context, Error, Result, anyhow, ensure};
+use exchange::Exchange;
 use rusqlite::{Connection, OpenFlags};
 use spalla_consensus::parts::{DataFolder, EncodedSnapshot, Failure, Log, LogStorage, stored_groups};
 use spalla_shared::envelope;
@@ -26,8 +30,9 @@ const FILES: [&str; 9] =
 /// As for the thread that applies the log.
 const STACK_LEN: usize = 32 * 1024 * 1024;
 
-/// Converts the data folder of `node` if the first release wrote it, and otherwise does nothing. Blocks.
-pub fn convert_folder(data: &Path, node: NodeId) -> Result<()> {
+/// Converts the data folder of `node` if the first release wrote it, and otherwise does nothing. Blocks. `network` is called only if
+/// the conversion must wait for the other gateways.
+pub fn convert_folder(data: &Path, node: NodeId, network: impl Fn() -> Result<Network> + Sync) -> Result<()> {
     let [converting, converted, installing, original] = ["converting", "converted", "installing", ORIGINAL].map(|name| data.join(name));
     let is_interrupted = || converted.exists() || installing.exists();
     if !is_interrupted() && !is_old(data) {
@@ -38,7 +43,7 @@ pub fn convert_folder(data: &Path, node: NodeId) -> Result<()> {
     if !is_interrupted() {
         ensure!(!original.join("meta").exists(), "{} is left from an earlier conversion; move it away", original.display());
         tracing::info!(folder = %data.display(), "converting the data of the first release");
-        if let Err(error) = on_deep_stack(|| convert_copy(data, &converting, node)) {
+        if let Err(error) = on_deep_stack(|| convert_copy(data, &converting, node, &network)) {
             drop(fs::remove_dir_all(&converting));
             return Err(anyhow!(
                 "cannot convert {}, which the first release wrote: {error:#}. The folder is unchanged. If the cause cannot be removed, run \
@@ -56,7 +61,6 @@ pub fn convert_folder(data: &Path, node: NodeId) -> Result<()> {
             move_files(data, &original)?;
             rename(&converted, &installing)?;
         }
-        File::create(data.join(crate::OLD_NAMES_FILE))?;
         move_files(&installing, data)?;
         Ok(fs::remove_dir_all(&installing)?)
     };
@@ -81,8 +85,7 @@ pub fn backup_semantics(program: &str, semantics: u32) -> u32 {
 }
 
 /// Converts the snapshot of a group in a backup if the first release wrote it, and otherwise returns it as it is. Blocks.
-/// `data`: the folder into which it is restored.
-pub fn convert_snapshot(bytes: Vec<u8>, data: &Path) -> Result<Vec<u8>> {
+pub fn convert_snapshot(bytes: Vec<u8>) -> Result<Vec<u8>> {
     // Spares all other backups the memory for a second form of their state.
     if !bytes.windows(10).any(|window| window == b"gatherings") {
         return Ok(bytes);
@@ -92,7 +95,6 @@ pub fn convert_snapshot(bytes: Vec<u8>, data: &Path) -> Result<Vec<u8>> {
         let old = envelope::decode(&snapshot.state())?;
         if names::is_old_state(&old) {
             snapshot = EncodedSnapshot::new(&snapshot.meta(), &state::translate_flows(state::read(old)?)?.to_bytes());
-            File::create(data.join(crate::OLD_NAMES_FILE))?;
         }
         Ok(snapshot.bytes().to_vec())
     })
@@ -109,7 +111,7 @@ fn is_old(data: &Path) -> bool {
     broker::is_old(data).unwrap_or_else(|| !data.join(ORIGINAL).join("meta").exists() && by_history().unwrap_or(false))
 }
 
-fn convert_copy(data: &Path, work: &Path, node: NodeId) -> Result<()> {
+fn convert_copy(data: &Path, work: &Path, node: NodeId, network: impl Fn() -> Result<Network>) -> Result<()> {
     if work.exists() {
         fs::remove_dir_all(work)?;
     }
@@ -128,8 +130,20 @@ fn convert_copy(data: &Path, work: &Path, node: NodeId) -> Result<()> {
             groups.insert(group);
         }
     }
-    for group in groups {
-        replay::convert_group(work, &log, &history, &group, node).with_context(|| format!("group `{group}`"))?;
+    // All groups are replayed before the exchange offers their snapshots.
+    let replay = |group| replay::replay_group(work, &log, &history, group).with_context(|| format!("group `{group}`"));
+    let replayed: Vec<_> = groups.iter().map(replay).collect::<Result<_>>()?;
+    let mut exchange = None;
+    for replayed in replayed {
+        let group = replayed.group.clone();
+        let finished = replayed.finish(&log, node, |own, last_known| {
+            let exchange = match &mut exchange {
+                Some(exchange) => exchange,
+                none => none.insert(Exchange::start(work, node, network()?)?),
+            };
+            exchange.fetch_furthest(&group, own, last_known)
+        });
+        finished.with_context(|| format!("group `{group}`"))?;
     }
     if broker::is_old(work) == Some(true) {
         broker::convert(work).context("broker.db")?;
@@ -166,5 +180,7 @@ fn on_deep_stack<T: Send>(work: impl FnOnce() -> Result<T> + Send) -> Result<T> 
     })
 }
 
+#[cfg(test)]
+mod killed_tests;
 #[cfg(test)]
 mod tests;

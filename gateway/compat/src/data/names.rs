@@ -94,9 +94,16 @@ pub fn command(command: &mut Value, declared_index: u64) {
 
 const OWNERS: &[(&str, &str)] = &[("Member", "GroupMember"), ("Elsewhere", "RemoteToken"), ("Nobody", "Detached")];
 const STAGES: &[(&str, &str)] = &[("transported", "delivered")];
+/// The path of a mapping in a resource, the old key and the current one.
+const RESOURCE_KEYS: &[(&str, &str, &str)] = &[
+    ("anti_passback", "when_split", "when_unreachable"),
+    ("", "speaks_for", "publish_as"),
+    ("convention", "also", "extra_topics"),
+    ("convention/commands/*", "answers", "acks"),
+];
 
 fn resource(resource: &mut Value) {
-    for &(_, path, old, new) in crate::documents::RESOURCE_KEYS {
+    for &(path, old, new) in RESOURCE_KEYS {
         rename(resource, path, &[(old, new)]);
     }
 }

@@ -21,31 +21,34 @@ fn a_replay_from_any_snapshot_reaches_the_state_of_the_first_release() {
         if !has_snapshot {
             fs::remove_file(data.join("snapshots/mesh/00000000000000000099.snapshot")).unwrap();
         }
-        convert_folder(&data, NodeId(1)).unwrap();
+        convert_folder(&data, NodeId(1), || unreachable!("it is alone")).unwrap();
         for group in ["mesh", "site:hq"] {
             let replayed = SnapshotStore::open(&data, &GroupId::new(group)).unwrap().newest().unwrap().unwrap();
-            assert!(*replayed.bytes() == convert_snapshot(parts[group].to_vec(), &data).unwrap(), "{group}, with snapshot: {has_snapshot}");
+            assert!(*replayed.bytes() == convert_snapshot(parts[group].to_vec()).unwrap(), "{group}, with snapshot: {has_snapshot}");
         }
     }
 }
 
 #[test]
-fn a_converted_flow_equals_its_translated_file() {
-    use spalla_shared::flow::{self, document};
+fn a_converted_flow_is_valid_today() {
+    use spalla_shared::flow::{self, document, plan::Plan};
     for name in ["evacuation", "fire-release", "old-values"] {
         let text = fs::read_to_string(format!("{}/../../tests/baseline/0/flows/{name}.yaml", env!("CARGO_MANIFEST_DIR"))).unwrap();
-        let translated = crate::documents::resources(text.clone());
-        assert_eq!(crate::documents::resources(translated.clone()), translated, "both the command and the gateway translate");
-        let checked = flow::check(&translated).unwrap();
-
         let document = document::read(&text).unwrap().value;
-        let (hash, mut old) = (flow::hash(&document), spalla_engine::State::new(GroupId::mesh()));
-        assert_ne!(hash, checked.hash);
-        let deployed = spalla_engine::state::Flow { document, hash, deployed_at: old.clock, enabled: true, source: None };
-        old.flows.insert(checked.plan.key.clone(), deployed);
-        assert_eq!(state::translate_flows(old).unwrap().flows[&checked.plan.key].hash, checked.hash, "{name}");
+        let key = Plan::compile(&document).unwrap().key.clone();
+        let hash = flow::hash(&document);
+        let mut old = spalla_engine::State::new(GroupId::mesh());
+        let deployed = spalla_engine::state::Flow { document, hash: hash.clone(), deployed_at: old.clock, enabled: true, source: None };
+        old.flows.insert(key.clone(), deployed);
 
-        let own = crate::documents::resources(text.replace("namespace: spalla", "namespace: acme"));
-        assert_eq!(flow::check(&own).is_err(), checked.plan.life_safety, "other life-safety flows must name their senders");
+        let converted = state::translate_flows(old).unwrap();
+        let converted = &converted.flows[&key];
+        assert_ne!(converted.hash, hash, "{name}");
+        let checked = flow::check(&converted.document.to_json()).unwrap();
+        assert_eq!(checked.hash, converted.hash, "{name} can be exported and applied again");
+
+        let own = text.replace("namespace: spalla", "namespace: acme");
+        let is_adapted = crate::flows::translate(&document::read(&own).unwrap().value).is_some();
+        assert_eq!(is_adapted, !checked.plan.life_safety, "other life-safety flows get no senders");
     }
 }

@@ -54,7 +54,7 @@ pub async fn authorize(State(app): State<App>, mut request: Request, next: Next)
         Access::LoggedIn | Access::Handler | Access::Public => {}
     }
     request.extensions_mut().insert(principal);
-    Ok(spalla_compat::http::bodies(request, next).await)
+    Ok(next.run(request).await)
 }
 
 /// `route`: the matched path with its parameters. What no endpoint declares is for operators only.

@@ -79,6 +79,7 @@ impl std::ops::Deref for App {
     }
 }
 
+#[derive(spalla_shared::SendSync)]
 pub struct Services {
     pub config: Arc<Config>,
     /// The mesh group.
@@ -173,7 +174,6 @@ async fn unknown_path(pages: Router, request: Request) -> Response {
 pub fn router(app: App, pages: Pages) -> Router {
     let hosts = trusted_hosts::known_hosts(&app.config);
     let has_tls = app.config.api.tls.is_some();
-    let compat = middleware::from_fn_with_state(spalla_compat::uses_old_names(&app.config.data), spalla_compat::http::routes);
     let api = routes()
         .into_router()
         .route_layer(middleware::from_fn_with_state(app.clone(), new_devices::await_buildings))
@@ -189,7 +189,7 @@ pub fn router(app: App, pages: Pages) -> Router {
     let pages = pages(api.clone(), has_tls).layer(middleware::from_fn(request_span::record));
     let routes = api.merge(pages.clone()).fallback(async |request| unknown_path(pages, request).await);
     // As one service: a router keeps a copy of each layer for every route.
-    limit_bodies(Router::new().fallback_service(routes).layer(compat), ApplyResources::DECLARATION)
+    limit_bodies(Router::new().fallback_service(routes), ApplyResources::DECLARATION)
         .layer(middleware::from_fn_with_state(hosts, trusted_hosts::check))
         // Also for errors of the layers above.
         .layer(middleware::map_response(errors::normalize_error))

@@ -165,7 +165,7 @@ async fn extract_groups(config: &Config, backup: &BackupFile, groups: &[GroupId]
         let part = config.data.join("restored.part");
         backup.extract(group.as_str(), &part)?;
         let fail = |error| BackupError::File { path: part.clone(), error };
-        let snapshot = spalla_compat::data::convert_snapshot(std::fs::read(&part).map_err(fail)?, &config.data);
+        let snapshot = spalla_compat::data::convert_snapshot(std::fs::read(&part).map_err(fail)?);
         let mut snapshot = snapshot.map_err(|error| BackupError::Refused(format!("{error:#}")))?.into();
         if !erasures.is_empty() {
             let erasures = erasures.to_vec();

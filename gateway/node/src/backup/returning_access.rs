@@ -42,7 +42,7 @@ impl Access {
         let folder = tempfile::tempdir().map_err(fail)?;
         let part = folder.path().join("snapshot");
         backup.extract(group.as_str(), &part)?;
-        let snapshot = spalla_compat::data::convert_snapshot(std::fs::read(&part).map_err(fail)?, folder.path());
+        let snapshot = spalla_compat::data::convert_snapshot(std::fs::read(&part).map_err(fail)?);
         let snapshot = snapshot.map_err(|error| BackupError::Refused(format!("{error:#}")))?;
         let read = move |mut state: State| {
             if !erasures.is_empty() {

@@ -109,7 +109,10 @@ pub fn run(path: &Path, confirmed: Confirmations, interface: WebInterface) -> Re
     (interface.add_languages)(path);
     let open_files = open_file_limit::raise_limit();
     crate::backup::refuse_unfinished_restore(&config.data)?;
-    spalla_compat::data::convert_folder(&config.data, config.node)?;
+    spalla_compat::data::convert_folder(&config.data, config.node, || {
+        let addresses = config.peers.gateways.iter().map(Gateway::from).map(|gateway| (gateway.node, gateway.address)).collect();
+        Ok(spalla_compat::data::Network { listen: config.peers.listen, tls: read_tls(&config)?, addresses })
+    })?;
     let start =
         |name: &str| Builder::new_multi_thread().worker_threads(2).thread_name(name).thread_stack_size(STACK_SIZE).enable_all().build();
     // A large page or list occupies its thread for many milliseconds, which a card must not wait for.
@@ -138,7 +141,7 @@ async fn serve(
     crate::backup::remove_leftovers(&config.data);
     private_files::warn_if_accessible([Some(&*config.data), config.secrets.folder.as_deref()].into_iter().flatten());
     members::finish_interrupted_changes(&config).map_err(anyhow::Error::msg)?;
-    let token = std::fs::read_to_string(&config.api.token_file).context("api.token_file")?;
+    let token = spalla_shared::text_file::read(&config.api.token_file).context("api.token_file")?;
     let seed = std::fs::read_to_string(&config.credentials.key_file).context("credentials.key_file")?;
     let signing_key: GatewayKey = signed_claims::signing_key(seed.trim()).context("credentials.key_file: not 64 hex digits")?.into();
     let collector =
@@ -152,7 +155,7 @@ async fn serve(
         history.rewrite().context("--rewrite-history")?;
     }
     let gateways: Vec<Gateway> = config.peers.gateways.iter().map(Gateway::from).collect();
-    let tls = Tls { ca: read(&config.peers.ca)?, certificate: read(&config.peers.certificate)?, key: read(&config.peers.key)? };
+    let tls = read_tls(&config)?;
     // A gateway that joined later starts with the mesh group and its site group; other leaders ask it to host more.
     let own_groups = [GroupId::mesh(), GroupId::of_site(&config.site)];
     let mut placements = GroupPlacement::all(&gateways);
@@ -273,6 +276,7 @@ async fn serve(
     hub.start_drivers(&mut tasks, DriverServices::new(entered.secrets.clone(), HttpClient::new(local_calls(&config)), decisions));
     let files = crate::files::Files::start(&config.data, &mesh);
     tasks.spawn("files", files.clone().follow_state());
+    mesh.register(spalla_compat::data::PREFIX, Arc::new(spalla_compat::data::SnapshotService(config.data.clone())));
     mesh.register(BACKFILL_PREFIX, Arc::new(BackfillService(history.reader())));
     mesh.register(VISITS_PREFIX, Arc::new(VisitService(history.reader())));
     tasks.spawn("ended visits", fetch_visits(history.clone(), Arc::downgrade(&mesh), group.clone()));
@@ -482,9 +486,7 @@ impl Running {
         drop(self.group_shutdown_tx);
         self.tasks.shutdown().await;
         let _ = self.group_tasks.await;
-        if let Some(mesh) = Arc::into_inner(self.mesh) {
-            mesh.stop().await;
-        }
+        self.mesh.stop().await;
     }
 }
 
@@ -509,7 +511,6 @@ fn start_uplinks(
         now: Arc::new(spalla_broker::clock::wall_now),
         certificate_expires_at: certificate_expires_at.clone(),
         requests: cloud.requests.then(|| requests.clone()),
-        uses_old_names: spalla_compat::uses_old_names(&config.data),
     };
     let peers = Arc::new(summaries::PeerSummaryCollector { mesh: Arc::downgrade(mesh), config: config.clone() });
     let site_maker = summaries::summary_maker(config, site_group, source);
@@ -545,6 +546,10 @@ async fn wait_for_failure(failure: &mut watch::Receiver<Option<String>>) -> Stri
         // The sender was dropped without a reason: that is a regular shutdown in `serve`, not a failure.
         Err(_) => std::future::pending().await,
     }
+}
+
+fn read_tls(config: &Config) -> Result<Tls> {
+    Ok(Tls { ca: read(&config.peers.ca)?, certificate: read(&config.peers.certificate)?, key: read(&config.peers.key)? })
 }
 
 fn read(path: &Path) -> Result<Vec<u8>> {

@@ -168,11 +168,7 @@ async fn forward_events(
 
 async fn subscribe(client: &Client, filters: &[String]) -> Result<(), ClientError> {
     for filter in filters {
-        let granted = client.subscribe(filter, Qos::AtLeastOnce).await;
-        // A broker that was set up for a later release may refuse that one.
-        if !spalla_compat::uplink::is_gap_topic(filter) {
-            granted?;
-        }
+        client.subscribe(filter, Qos::AtLeastOnce).await?;
     }
     Ok(())
 }

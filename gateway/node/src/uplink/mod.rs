@@ -83,8 +83,6 @@ pub struct UplinkOptions {
     pub certificate_expires_at: watch::Receiver<Option<Timestamp>>,
     /// Who answers the requests of the cloud. `None`: they are not subscribed to.
     pub requests: Option<mpsc::Sender<IncomingRequest>>,
-    /// See [`spalla_compat::uses_old_names`].
-    pub uses_old_names: bool,
 }
 
 /// A request of the cloud. Without a response, it counts as not done.

@@ -48,7 +48,6 @@ pub struct Uplink {
     publisher: Publisher,
     /// The newest acknowledgement received. It is used only if this gateway holds the lease and it names this incarnation.
     ack: Option<EventAck>,
-    gap: Option<spalla_compat::uplink::Gap>,
     newest_alarm: NewestAlarm,
     next_summary_check: Instant,
     /// After a failure, nothing is published before this instant.
@@ -131,7 +130,6 @@ impl Uplink {
             connected: false,
             held_epoch: None,
             ack: None,
-            gap: None,
             newest_alarm: NewestAlarm::default(),
             next_summary_check: Instant::now(),
             not_before: None,
@@ -153,8 +151,7 @@ impl Uplink {
     /// The topic filters that the link subscribes to with QoS 1.
     pub fn subscriptions(options: &UplinkOptions) -> Vec<String> {
         let request = options.requests.as_ref().map(|_| CloudTopic::Command);
-        let gap = options.uses_old_names.then(|| spalla_compat::uplink::gap_topic(&options.namespace.topic(&CloudTopic::Ack)));
-        [CloudTopic::Ack].into_iter().chain(request).map(|topic| options.namespace.topic(&topic)).chain(gap).collect()
+        [CloudTopic::Ack].into_iter().chain(request).map(|topic| options.namespace.topic(&topic)).collect()
     }
 
     /// Runs until `stop` becomes true, then releases the lease and informs the cloud. Also ends when the link or the group is
@@ -281,7 +278,6 @@ impl Uplink {
     /// Every connected gateway reports its presence and role.
     fn queue_role(&mut self, is_leader: bool) {
         let role = match (self.held_epoch, is_leader) {
-            (Some(_), _) if self.options.uses_old_names => spalla_compat::uplink::LEASE_HOLDER,
             (Some(_), _) => "lease-holder",
             (None, true) => "leader",
             (None, false) => "follower",
@@ -304,8 +300,7 @@ impl Uplink {
                 flows: state.flow_versions().map(|(key, _)| key.to_string()).collect(),
             }
         };
-        let report = spalla_compat::uplink::birth(&birth, self.group.state().read().cloud_outbox().acknowledged_seq);
-        self.queue_report(&CloudTopic::Birth, &report, (epoch, &birth.nodes, &birth.flows));
+        self.queue_report(&CloudTopic::Birth, &birth, (epoch, &birth.nodes, &birth.flows));
     }
 
     fn collect_summaries(&mut self) {
@@ -321,11 +316,7 @@ impl Uplink {
     fn queue_summary(&mut self, mut summary: SiteSummary) {
         let site = SiteId::new(&summary.site);
         let sensors = std::mem::take(&mut summary.sensors);
-        self.queue_report(
-            &CloudTopic::Summary(site.clone()),
-            &spalla_compat::uplink::summary(&summary),
-            (summary.node, summary.boot, summary.seq),
-        );
+        self.queue_report(&CloudTopic::Summary(site.clone()), &summary, (summary.node, summary.boot, summary.seq));
         let is_wanted = self.ack.as_ref().and_then(|ack| ack.sensors_until).is_some_and(|until| (self.options.now)() < until);
         if let Some(window_end) = sensors.values().map(|aggregate| aggregate.to).max().filter(|_| is_wanted) {
             self.queue_report(&CloudTopic::Sensors(site), &SensorWindow { site: summary.site, sensors }, window_end);
@@ -340,9 +331,7 @@ impl Uplink {
 
     fn send_batches(&mut self, epoch: u64, incarnation: &str, now: Instant) {
         while self.publisher.has_batch_capacity() {
-            let requested = self.requested_batch(incarnation);
-            let is_in_turn = requested.is_none();
-            let batch = requested.or_else(|| self.window.next_batch(self.group.state().read().cloud_outbox(), now, (self.options.now)()));
+            let batch = self.window.next_batch(self.group.state().read().cloud_outbox(), now, (self.options.now)());
             let Some(Batch { acknowledged_seq, after_seq, historical, mut items }) = batch else { return };
             super::device_titles::add(&self.group.state().read(), &mut items);
             // The hashes of audit records cover their text as it is stored.
@@ -359,18 +348,9 @@ impl Uplink {
             if self.lease.valid_epoch(Instant::now()) != Some(epoch) {
                 return;
             }
-            if is_in_turn {
-                self.window.mark_sent(&body.items, now);
-            }
+            self.window.mark_sent(&body.items, now);
             self.publisher.publish_batch(payload);
         }
-    }
-
-    fn requested_batch(&mut self, incarnation: &str) -> Option<Batch> {
-        let gap = self.gap.take()?;
-        let state = self.group.state().read();
-        let items = gap.answer(incarnation, state.cloud_outbox());
-        Some(Batch { acknowledged_seq: state.cloud_outbox().acknowledged_seq, after_seq: items.first()?.seq - 1, historical: true, items })
     }
 
     fn on_published(&mut self, result: PublishResult) {
@@ -413,9 +393,6 @@ impl Uplink {
         // All gateways receive it, and one of them answers.
         if topic == Some(CloudTopic::Command) && self.held_epoch.is_some() {
             self.answer(decode(message)?);
-        }
-        if spalla_compat::uplink::is_gap_topic(&message.topic) && self.held_epoch.is_some() {
-            self.gap = Some(decode(message)?);
         }
         if topic == Some(CloudTopic::Ack) {
             let ack: EventAck = decode(message)?;

@@ -93,7 +93,6 @@ impl Gateway {
             now,
             certificate_expires_at: watch::channel(None).1,
             requests: None,
-            uses_old_names: false,
         };
         let (link, events) = cloud.connect(Uplink::subscriptions(&options));
         let uplink = Uplink::new(group, link, summary_builder.clone(), Arc::new(PeerBuilders(others)), options);
@@ -391,7 +390,6 @@ async fn over_real_mqtt(mqtt: MqttVersion, encoding: Encoding) {
         now,
         certificate_expires_at: watch::channel(None).1,
         requests: None,
-        uses_old_names: false,
     };
     let owner = spalla_service::tasks::Tasks::default();
     let running = start(&cloud, group, summary_builder, Arc::new(NoPeers), options, &owner).expect("starts");

@@ -345,7 +345,7 @@ async fn watch(client: &Client, id: Option<&str>, json: bool) -> Result<ExitCode
     client
         .stream(WatchDevices { query: DeviceWatchQuery { device: id.map(str::to_owned) } }, |event: DeviceWatchEvent| {
             match &event {
-                _ if json => outln!("{}", spalla_compat::command_line::extend_event(json!(event))),
+                _ if json => outln!("{}", json!(event)),
                 DeviceWatchEvent::Message(message) => print_message(message),
                 DeviceWatchEvent::Dropped { count, node } => outln!("… {count} messages of gateway {node} dropped: the output is too slow"),
                 DeviceWatchEvent::Unreachable { node } => outln!("… gateway {node} does not answer; messages of its devices are missing"),

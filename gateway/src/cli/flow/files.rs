@@ -3,13 +3,13 @@
 
 use crate::cli::error::{CliError, usage_error};
 use crate::cli::input::library_text;
-use crate::cli::text_file;
 use anyhow::{Result, bail};
 use spalla_api::ErrorCode;
 use spalla_engine::flow_test::scenario::Scenario;
 use spalla_engine::flow_test::{World, setup};
 use spalla_shared::flow::{Checked, Diagnostic};
 use spalla_shared::resource::Resource;
+use spalla_shared::text_file;
 use spalla_shared::time::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -36,7 +36,7 @@ impl InvalidFile {
 
 pub fn read_text(file: &Path) -> Result<String> {
     match library_text(file).map_or_else(|| text_file::read(file), Ok) {
-        Ok(text) => Ok(spalla_compat::documents::test_files(text)),
+        Ok(text) => Ok(text),
         Err(error) => bail!(usage_error(format!("cannot read {}: {error}", file.display()))),
     }
 }
@@ -55,14 +55,32 @@ pub fn flows<'a>(files: impl IntoIterator<Item = &'a PathBuf>) -> Result<Result<
 
 /// Loads all resources of the files and folders. The inner error contains the invalid files.
 pub fn resources(paths: &[PathBuf]) -> Result<Result<Vec<Resource>, Vec<InvalidFile>>> {
-    let (mut all, mut invalid) = (Vec::new(), Vec::new());
-    for file in expand(paths)? {
-        match spalla_shared::resource::read(&read_text(&file)?) {
-            Ok(resources) => all.extend(resources),
-            Err(diagnostics) => invalid.push(InvalidFile { file, diagnostics }),
+    ParsedFiles::default().resources(paths)
+}
+
+/// The resources of the valid files that were read so far.
+#[derive(Default)]
+struct ParsedFiles(BTreeMap<PathBuf, Vec<Resource>>);
+
+impl ParsedFiles {
+    fn resources(&mut self, paths: &[PathBuf]) -> Result<Result<Vec<Resource>, Vec<InvalidFile>>> {
+        let mut all = Vec::new();
+        let mut invalid = Vec::new();
+        for file in expand(paths)? {
+            if let Some(resources) = self.0.get(&file) {
+                all.extend_from_slice(resources);
+                continue;
+            }
+            match spalla_shared::resource::read(&read_text(&file)?) {
+                Ok(resources) => {
+                    all.extend_from_slice(&resources);
+                    self.0.insert(file, resources);
+                }
+                Err(diagnostics) => invalid.push(InvalidFile { file, diagnostics }),
+            }
         }
+        Ok(if invalid.is_empty() { Ok(all) } else { Err(invalid) })
     }
-    Ok(if invalid.is_empty() { Ok(all) } else { Err(invalid) })
 }
 
 /// Replaces each folder with its `*.yaml` and `*.yml` files, sorted and without subfolders, and removes duplicates.
@@ -99,6 +117,8 @@ pub fn create_world(at: Timestamp, mut resources: Vec<Resource>) -> Result<World
 #[derive(Default)]
 pub struct WorldCache {
     worlds: BTreeMap<(Vec<PathBuf>, Timestamp, setup::TimeZones), World>,
+    /// Scenarios of different flows have most of their files in common, such as profiles and people.
+    files: ParsedFiles,
 }
 
 impl WorldCache {
@@ -122,7 +142,7 @@ impl WorldCache {
         if let Some(world) = self.worlds.get(&key) {
             return Ok(Ok(world.clone()));
         }
-        let mut resources = match resources(&key.0)? {
+        let mut resources = match self.files.resources(&key.0)? {
             Ok(resources) => resources,
             Err(invalid) => return Ok(Err(invalid)),
         };

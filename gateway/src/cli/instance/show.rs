@@ -213,7 +213,7 @@ async fn follow(client: &Client, id: &str, full: bool, shown: &[TraceEntry], jso
 fn print_event(event: &TraceStreamEvent, full: bool, json: bool) {
     match event {
         // One object per line, so that a program can process the stream.
-        _ if json => outln!("{}", spalla_compat::command_line::extend_event(json!(event))),
+        _ if json => outln!("{}", json!(event)),
         TraceStreamEvent::Entry(entry) => print_entry(entry, full),
         TraceStreamEvent::End(TraceEnd { status, output, problem }) => {
             outln!("{}: {}", cell(status), format_value(problem.as_ref().or(output.as_ref()).unwrap_or(&Value::Null), full));
