@@ -27,7 +27,6 @@ pub struct Data<T> {
 
 /// One page of a list. To read the next one, a client passes `next` as `after`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[serde(from = "ReceivedPage<T>")]
 pub struct Page<T> {
     pub data: Vec<T>,
     /// Number of items on all pages together.
@@ -44,25 +43,6 @@ pub struct Page<T> {
     /// `None` on the last page.
     pub next: Option<String>,
     pub freshness: Freshness,
-}
-
-/// A page as any version sends it. Release 0.1.0 returns short lists whole, without `total` and `next`.
-#[derive(Deserialize)]
-struct ReceivedPage<T> {
-    data: Vec<T>,
-    total: Option<usize>,
-    totals: Option<BTreeMap<String, usize>>,
-    unreachable: Option<Vec<u64>>,
-    #[serde(default)]
-    without_sites: Vec<SiteId>,
-    next: Option<String>,
-    freshness: Freshness,
-}
-
-impl<T> From<ReceivedPage<T>> for Page<T> {
-    fn from(ReceivedPage { data, total, totals, unreachable, without_sites, next, freshness }: ReceivedPage<T>) -> Self {
-        Self { total: total.unwrap_or(data.len()), data, totals, unreachable, without_sites, next, freshness }
-    }
 }
 
 /// The query of a list without filters.

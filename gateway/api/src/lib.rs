@@ -22,6 +22,7 @@ pub mod mesh;
 pub mod people;
 pub mod records;
 pub mod registers;
+pub mod releases;
 pub mod resources;
 pub mod systems;
 
@@ -73,8 +74,7 @@ pub fn from_cloud(method: &axum::http::Method, target: &str) -> FromCloud {
     }
 }
 
-/// Whether a control plane passes on this request of a responder. The gateway limits it to [`RESPONDER_VERBS`] as well, but not one of
-/// release 0.1.0.
+/// Whether a control plane passes on this request of a responder. The gateway limits it to [`RESPONDER_VERBS`] as well.
 pub fn is_for_responders(method: &axum::http::Method, target: &str) -> bool {
     if !method.is_safe() {
         return from_cloud(method, target) == FromCloud::Response;

@@ -99,11 +99,16 @@ mod tests {
             ("held", "role:guard", None, false),
             ("forced", "role:operator@hq", None, false),
         ] {
-            let alarm = json!({ "id": "1", "to": to, "at": "2026-11-23T09:00:00Z", "text": "", "alarm": kind, "repeated_at": repeated_at });
+            let alarm = json!({
+                "id": "1", "to": to, "at": "2026-11-23T09:00:00Z", "text": "", "alarm": kind, "repeated_at": repeated_at,
+                "site": "hq", "may_answer": true,
+            });
             assert_eq!(is_answered(&serde_json::from_value(alarm).unwrap(), &answer), expected, "{kind} {to} {repeated_at:?}");
         }
         for (id, expected) in [("1", true), ("2", false)] {
-            let alarm = json!({ "id": id, "to": "role:guard", "at": "2026-11-23T09:00:00Z", "text": "", "alarm": "forced" });
+            let alarm = json!({
+                "id": id, "to": "role:guard", "at": "2026-11-23T09:00:00Z", "text": "", "alarm": "forced", "site": "hq", "may_answer": true,
+            });
             let answer = AlarmAnswer { work_item: "1".into(), ..answer.clone() };
             assert_eq!(is_answered(&serde_json::from_value(alarm).unwrap(), &answer), expected, "another zone has its own alarm");
         }

@@ -35,7 +35,7 @@ use std::sync::Arc;
 /// Rows on one page of a list.
 const PAGE_LEN_DEFAULT: usize = 100;
 
-#[derive(Clone)]
+#[derive(Clone, spalla_shared::SendSync)]
 pub struct App {
     pub control_plane: Arc<ControlPlane>,
     pub passwords: Arc<PasswordChecker>,
@@ -78,7 +78,7 @@ pub fn router(app: App) -> Router {
     routes.route("/api/v1/openapi.json", document).merge(meshes::routes()).with_state(app)
 }
 
-/// Gives the errors of the framework the documented body. Unlike at a gateway, an invalid field has the status 422, as in release 0.1.0.
+/// Gives the errors of the framework the documented body. Unlike at a gateway, an invalid field has the status 422.
 async fn with_error_body(response: Response) -> Response {
     let status = response.status();
     let mut response = normalize_error(response).await;

@@ -63,8 +63,10 @@ pub struct Building {
     pub certificate_expires_at: Option<Timestamp>,
     /// Versions of Spalla on its gateways.
     pub versions: Vec<String>,
-    /// As its gateways list them. `None`: they are of an earlier release.
+    /// As its gateways list them. `None`: they have not reported a list.
     pub problems: Option<Vec<Problem>>,
+    /// One of its gateways runs a release that the control plane no longer serves.
+    pub is_too_old: bool,
     pub labels: Vec<String>,
 }
 
@@ -169,6 +171,9 @@ impl Building {
         let summary = row.summary.unwrap_or_default();
         let certificates = row.gateways.iter().filter_map(|gateway| gateway.certificate_expires_at);
         let certificate_expires_at = certificates.min().filter(|expires| *expires < now.plus(EXPIRY_NOTICE_MS));
+        let has_one_online = row.gateways.iter().any(|gateway| gateway.is_online);
+        let mut in_use = row.gateways.iter().filter(|gateway| gateway.is_online || !has_one_online);
+        let is_too_old = in_use.any(|gateway| spalla_api::releases::is_too_old(&gateway.version));
         let mut versions: Vec<String> =
             row.gateways.into_iter().map(|gateway| gateway.version).filter(|version| !version.is_empty()).collect();
         versions.sort_unstable();
@@ -193,6 +198,7 @@ impl Building {
             certificate_expires_at,
             versions,
             problems: summary.problems,
+            is_too_old,
             labels: row.labels,
         }
     }
@@ -296,14 +302,23 @@ mod tests {
         };
         let rows = vec![
             listing("calm", vec![problem("mail", None)]),
-            row("earlier-release"),
+            row("no-list-yet"),
             listing("full", vec![problem("mail", None), problem("disk", Some("full"))]),
             BuildingRow { gateways: vec![lost(50)], ..listing("gone", vec![problem("repaired-since", None)]) },
         ];
         let fleet = Fleet::new(rows, vec![Mesh::default()], NOW);
         let shown: Vec<_> = fleet.buildings.iter().map(|one| (one.site.as_str(), one.problems.as_ref().map(Vec::len))).collect();
-        assert_eq!(shown, [("gone", Some(0)), ("full", Some(1)), ("calm", Some(0)), ("earlier-release", None)]);
+        assert_eq!(shown, [("gone", Some(0)), ("full", Some(1)), ("calm", Some(0)), ("no-list-yet", None)]);
         assert_eq!(fleet.meshes[0].problems, Some(vec![problem("mail", None)]));
+    }
+
+    #[test]
+    fn a_building_is_too_old_while_a_gateway_in_use_is() {
+        let gateway = |version: &str, is_online| GatewayRow { is_online, version: version.into(), ..GatewayRow::default() };
+        let is_too_old = |gateways| Building::new(BuildingRow { gateways, ..row("hq") }, NOW).is_too_old;
+        assert!(is_too_old(vec![gateway("0.2.0", true), gateway("0.3.0", true)]));
+        assert!(is_too_old(vec![gateway("0.1.0", false)]));
+        assert!(!is_too_old(vec![gateway("0.2.0", false), gateway("0.3.0", true)]));
     }
 
     #[test]

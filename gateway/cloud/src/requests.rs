@@ -117,8 +117,6 @@ impl Requests {
             let response = self.send(mesh, message, time_max).await?.ok_or(RequestError::Unreachable)?;
             match response.status {
                 ACCEPTED => upload.offset += part.len(),
-                // It takes the part for a request, which it never carries out without its nonce.
-                PRECONDITION_REQUIRED => return Ok(without_uploads()),
                 _ => return Ok(response),
             }
         }
@@ -211,13 +209,6 @@ fn read<T: DeserializeOwned>(response: &CloudResponse) -> Result<T, AskError> {
         200..300 => Ok(serde_json::from_str(&response.body)?),
         status => Err(AskError::Refused { status, reason: refusal(response) }),
     }
-}
-
-/// The refusal that a gateway would send if it knew what uploads are.
-fn without_uploads() -> CloudResponse {
-    let message = "this mesh runs an older version of Spalla, which takes changes of at most 700 KiB; upgrade its gateways";
-    let body = serde_json::to_string(&ErrorBody { error: ApiError::new(ErrorCode::Unsupported, message) }).unwrap_or_default();
-    CloudResponse { status: ErrorCode::Unsupported.status(), body, ..CloudResponse::default() }
 }
 
 /// The error in a response that is no success.

@@ -11,8 +11,7 @@ pub(crate) mod driver;
 use serde::{Deserialize, Serialize};
 use spalla_shared::time::Timestamp;
 
-/// In place of a label, followed by names of meshes, separated by commas. A control plane of release 0.1.0 finds no such label and refuses the
-/// change; it would ignore a new field, and change all meshes.
+/// In place of a label, followed by names of meshes, separated by commas.
 pub const NAMED_MESHES: &str = "mesh:";
 /// Requests that run at the same time.
 const CONCURRENT_MAX: usize = 20;

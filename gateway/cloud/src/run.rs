@@ -8,13 +8,14 @@ use crate::api::alarm_routes;
 use crate::api::{self, meshes, operators};
 use crate::endpoints::enrolment::{ClaimMesh, ClaimRequest};
 use crate::endpoints::rollouts::StartRollout;
-use crate::store::Store;
+use crate::store::{OldMeshes, Store};
 use crate::{Access, ControlPlane, broker_limits};
 use anyhow::{Context, Result, bail};
 use figment::Figment;
 use figment::providers::{Format, Toml};
 use spalla_api::Endpoint;
 use spalla_api::{Client, ErrorCode, NoResponse};
+use spalla_broker::blocking;
 use spalla_broker::server::{Broker, BrokerConfig, Limits, TlsListener};
 use spalla_broker::tls::{ClientTls, ServerTls};
 use spalla_service::limits::limit_bodies;
@@ -51,6 +52,9 @@ pub struct StoreArgs {
     /// Certificate (PEM) of the CA of the PostgreSQL server. Without it or `sslmode` in the URL, the connection is not encrypted.
     #[arg(long, value_name = "FILE", requires = "store")]
     store_ca: Option<PathBuf>,
+    /// Upgrade the database although a mesh has last reported a release before 0.3.0. Needed only at the first start.
+    #[arg(long)]
+    accept_old_meshes: bool,
 }
 
 #[derive(clap::Args)]
@@ -95,12 +99,15 @@ pub struct CloudArgs {
     keep_events: u32,
 }
 
+/// Room to decode the deepest message that the readers accept.
+const STACK_SIZE: usize = 16 * 1024 * 1024;
+
 /// Runs until SIGTERM, Ctrl-C, or a fatal error.
 pub fn run(args: CloudArgs) -> Result<ExitCode> {
     process::prepare_process()?;
     let mut limits = broker_limits();
     open_file_limit::fit_connections(&mut limits, open_file_limit::raise_limit());
-    tokio::runtime::Builder::new_multi_thread().enable_all().build()?.block_on(serve(args, limits))
+    tokio::runtime::Builder::new_multi_thread().thread_stack_size(STACK_SIZE).enable_all().build()?.block_on(serve(args, limits))
 }
 
 async fn serve(args: CloudArgs, limits: Limits) -> Result<ExitCode> {
@@ -171,12 +178,13 @@ pub async fn reset_operator(store: &StoreArgs, name: &str) -> Result<String> {
 
 impl StoreArgs {
     async fn open(&self) -> Result<Store> {
+        let old_meshes = if self.accept_old_meshes { OldMeshes::Accept } else { OldMeshes::Refuse };
         let Some(data) = &self.data else {
             let ca = self.store_ca.as_ref().map(|path| std::fs::read(path).with_context(|| format!("cannot read {}", path.display())));
-            return Ok(Store::connect(self.store.as_deref().unwrap_or_default(), ca.transpose()?).await?);
+            return Ok(Store::connect(self.store.as_deref().unwrap_or_default(), ca.transpose()?, old_meshes).await?);
         };
         std::fs::create_dir_all(data).with_context(|| format!("cannot create the data folder {}", data.display()))?;
-        Ok(Store::open(&data.join(FILE_NAME))?)
+        Ok(Store::open(&data.join(FILE_NAME), old_meshes)?)
     }
 }
 
@@ -229,7 +237,7 @@ impl BrokerReloader {
     async fn run(self: Arc<Self>, mut sighup: Signal) {
         while sighup.recv().await.is_some() {
             let reloader = self.clone();
-            if let Err(error) = tokio::task::spawn_blocking(move || reloader.reload()).await.unwrap_or_else(|error| Err(error.into())) {
+            if let Err(error) = blocking::spawn(move || reloader.reload()).await.unwrap_or_else(|error| Err(error.into())) {
                 tracing::warn!(error = format!("{error:#}"), "certificate reload failed; the broker keeps its previous certificate");
             }
         }

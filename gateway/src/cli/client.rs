@@ -3,14 +3,15 @@
 use crate::cli::error::{CliError, usage_error};
 use crate::cli::progress;
 use crate::cli::sessions;
-use crate::cli::text_file;
 use anyhow::{Context, Result, bail};
 use futures::TryStreamExt;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use spalla_api::content::Raw;
 use spalla_api::people::sessions::{SiteElsewhere, WhoAmI};
-use spalla_api::{ApiError, Endpoint, ErrorCode, PAGE_LEN_MAX, Page};
+use spalla_api::releases::{OLDEST_SERVED, is_too_old};
+use spalla_api::{ApiError, Endpoint, ErrorCode, Outgoing, PAGE_LEN_MAX, Page};
+use spalla_shared::text_file;
 use std::cell::Cell;
 use std::ops::ControlFlow;
 use std::path::PathBuf;
@@ -20,6 +21,9 @@ const STREAM_TIME_MAX: std::time::Duration = std::time::Duration::from_secs(7 * 
 
 /// Maximum duration of a download: enough for many gigabytes over a slow link.
 const DOWNLOAD_TIME_MAX: std::time::Duration = std::time::Duration::from_secs(6 * 3_600);
+
+/// How long an error may wait for the version of the gateway.
+const VERSION_TIME_MAX: std::time::Duration = std::time::Duration::from_secs(5);
 
 /// The heading under which the help of each command has them.
 pub const GLOBAL_OPTIONS: &str = "Options of all commands";
@@ -131,6 +135,35 @@ impl Client {
 
     pub async fn call<E: Endpoint>(&self, request: E) -> Result<E::Response> {
         self.call_within(None, request).await.map_err(refusal)
+    }
+
+    /// If a gateway of a release that is too old has caused the error, returns one that says so.
+    pub async fn explain_if_too_old(&self, error: anyhow::Error) -> anyhow::Error {
+        // How such a gateway fails: it lacks an endpoint or a parameter, or its response lacks a field.
+        const SIGNS: [&str; 4] = ["unknown path", "does not support the method", "unknown field", "cannot read the response"];
+        let message = format!("{error:#}");
+        if !SIGNS.iter().any(|sign| message.contains(sign)) {
+            return error;
+        }
+        match self.version().await {
+            Some(version) if is_too_old(&version) => {
+                let message = format!(
+                    "{} runs Spalla {version}, and this program needs {OLDEST_SERVED} or later; upgrade it, or use the program of its \
+                     release ({message})",
+                    self.base
+                );
+                CliError::new(ErrorCode::Unsupported, message).into()
+            }
+            _ => error,
+        }
+    }
+
+    /// From the OpenAPI document, which every release serves without a permission.
+    async fn version(&self) -> Option<String> {
+        let request = Outgoing { method: reqwest::Method::GET, target: "/api/v1/openapi.json".into(), body: None };
+        let response = self.api.clone().with_timeout(VERSION_TIME_MAX).send(request).await.ok()?;
+        let document: Value = serde_json::from_slice(&Raw(response).bytes().await.ok()?).ok()?;
+        document["info"]["version"].as_str().map(str::to_owned)
     }
 
     /// Returns the error with its details. `time_max` replaces the usual time limit.
@@ -253,6 +286,29 @@ mod tests {
         served.await.expect("served");
         assert!(error.downcast_ref::<CliError>().is_some_and(CliError::is_unreachable), "{error}");
         error.to_string()
+    }
+
+    #[tokio::test]
+    async fn a_gateway_that_is_too_old_is_named_as_the_cause() {
+        spalla_broker::tls::install_provider();
+        for (version, cause, expected) in [
+            ("0.2.0", "unknown path /api/v1/problems", ErrorCode::Unsupported),
+            ("0.2.0", "there is no person `anna`", ErrorCode::NotFound),
+            ("0.3.0", "unknown path /api/v1/problems", ErrorCode::NotFound),
+        ] {
+            let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
+            let base = format!("http://{}", listener.local_addr().expect("bound"));
+            let body = json!({ "info": { "version": version } }).to_string();
+            tokio::spawn(async move {
+                let (mut socket, _) = listener.accept().await.expect("a connection");
+                let _ = socket.read(&mut [0; 1024]).await;
+                let _ = socket.write_all(format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{body}", body.len()).as_bytes()).await;
+            });
+            let client = Client { api: spalla_api::Client::http(reqwest::Client::new(), &base), base };
+            let error = client.explain_if_too_old(CliError::new(ErrorCode::NotFound, cause).into()).await;
+            assert_eq!(error.downcast_ref::<CliError>().map(CliError::code), Some(expected), "{error}");
+            assert_eq!(error.to_string().contains("runs Spalla 0.2.0"), expected == ErrorCode::Unsupported, "{error}");
+        }
     }
 
     /// Regression: a gateway that stopped during a request was reported as a wrong port.

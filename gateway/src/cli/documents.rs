@@ -70,7 +70,7 @@ impl Documents {
     }
 
     fn locate(&self, error: ApiError) -> CliError {
-        // An older gateway reports its limit for all files together at the first line.
+        // The limit for all files together is reported at the first line.
         let is_in_file = |diagnostic: &Diagnostic| &*diagnostic.code != "too-large" || diagnostic.line > 1;
         let diagnostics = error.details::<Vec<Diagnostic>>().filter(|all| !all.is_empty() && all.iter().all(is_in_file));
         let Some(diagnostics) = diagnostics else { return CliError::new(error.code, error.message) };

@@ -21,7 +21,6 @@ mod reference;
 mod resources;
 mod sessions;
 mod systems;
-mod text_file;
 mod visits;
 mod work_item;
 
@@ -225,8 +224,7 @@ fn parse(arguments: Vec<std::ffi::OsString>) -> Result<Cli, clap::Error> {
 
 /// Runs the command line. Exit codes: 0 success, 1 failure, 2 wrong usage or invalid definition.
 pub fn main() -> ExitCode {
-    let refuse = |message| clap::Error::raw(clap::error::ErrorKind::UnknownArgument, format!("{message}\n"));
-    let cli = match spalla_compat::command_line::arguments().map_err(refuse).and_then(parse) {
+    let cli = match parse(std::env::args_os().collect()) {
         Ok(cli) => cli,
         // `--help` and `--version` are also reported as errors, but do not use standard error.
         Err(error) if error.use_stderr() && std::env::args_os().any(|argument| argument == "--json") => {
@@ -342,7 +340,12 @@ fn run(cli: Cli) -> Result<ExitCode> {
 /// Runs a command that uses the API of a gateway.
 fn with_gateway(connection: &Connection, command: impl AsyncFnOnce(&Client) -> Result<ExitCode>) -> Result<ExitCode> {
     let client = Client::new(connection)?;
-    runtime()?.block_on(command(&client))
+    runtime()?.block_on(async {
+        match command(&client).await {
+            Err(error) => Err(client.explain_if_too_old(error).await),
+            done => done,
+        }
+    })
 }
 
 fn runtime() -> Result<tokio::runtime::Runtime> {

@@ -3,7 +3,7 @@
 mod needs;
 
 use crate::client::Client;
-use crate::{PageError, Ui, flows, problem_list};
+use crate::{PageError, Ui, flows};
 use axum::Router;
 use axum::response::Response;
 use axum::routing::get;
@@ -13,6 +13,7 @@ use spalla_api::PageQuery;
 use spalla_api::mesh::member_status::{MeshStatus, NodeStatus, SiteOverview};
 use spalla_api::mesh::members::ShowMeshStatus;
 use spalla_api::mesh::overview::{BuildingFigures, HourFigures, Overview, ShowOverview};
+use spalla_api::mesh::problems::ListProblems;
 use spalla_api::mesh::status::{GatewayStatus, ShowGatewayStatus, StartedGateway};
 use spalla_api::people::sessions::{Caller, KnownSite};
 use spalla_api::systems::connections::{ConnectionRow, ListConnections};
@@ -39,7 +40,7 @@ struct Building<'a> {
     /// Its lockdowns and fire releases, as its gateways report them or as the replica here has them.
     modes: Option<Value>,
     is_evacuated: bool,
-    /// `None`: they are not known, because the building does not answer, or this gateway is of release 0.1.0.
+    /// `None`: they are not known, because the building does not answer.
     figures: Option<&'a BuildingFigures>,
     alarms: usize,
     /// People who are missing or need help.
@@ -63,14 +64,14 @@ async fn show(client: Client) -> Result<Response, PageError> {
     let status = client.call(ShowGatewayStatus {}).await?;
     // This gateway has the state of a few sites only. Each gateway reports about its own.
     let mesh = client.call(ShowMeshStatus {}).await?.data;
-    let overview = client.call_if_served(ShowOverview {}).await?.map(|overview| overview.data);
+    let overview = client.call(ShowOverview {}).await?.data;
     let (incidents, connections) = (flows::incidents(&client).await?, connections(&client, &me).await?);
-    let problems = problem_list::read(&client).await?;
+    let problems = client.call(ListProblems {}).await?.data;
     let mut buildings = Vec::new();
     for site in me.sites.iter().filter(|site| !site.is_off_limits) {
         let started = status.data.nodes.iter().filter(|started| started.site.as_str() == site.name);
         let gateways = started.map(|started| gateway(started, &status.data, &mesh)).collect();
-        buildings.push(building(&me, site, gateways, overview.as_ref(), &problems));
+        buildings.push(building(&me, site, gateways, &overview, &problems));
     }
     buildings.sort_by_key(|building| std::cmp::Reverse(building.trouble));
     let outside = status.data.nodes.iter().filter(|started| me.sites.iter().all(|site| started.site.as_str() != site.name));
@@ -79,7 +80,7 @@ async fn show(client: Client) -> Result<Response, PageError> {
         status.data.gateway.get("cloud_connected").map(|up| json!({ "is_connected": *up > 0, "backlog": status.data.outbox.backlog }));
     let values = json!({
         "needs": needs::list(&buildings), "problems": problems,
-        "today": overview.as_ref().map(today), "buildings": buildings, "witnesses": witnesses, "cloud": cloud,
+        "today": today(&overview), "buildings": buildings, "witnesses": witnesses, "cloud": cloud,
         "connections": connections, "incidents": incidents, "is_stale": status.freshness.stale, "survival": mesh.survival,
     });
     client.page("pages/buildings.html", values).await
@@ -123,13 +124,7 @@ fn gateway<'a>(started: &'a StartedGateway, status: &GatewayStatus, mesh: &'a Me
     }
 }
 
-fn building<'a>(
-    me: &Caller,
-    site: &'a KnownSite,
-    gateways: Vec<Gateway<'a>>,
-    all: Option<&'a Overview>,
-    problems: &[Problem],
-) -> Building<'a> {
+fn building<'a>(me: &Caller, site: &'a KnownSite, gateways: Vec<Gateway<'a>>, all: &'a Overview, problems: &[Problem]) -> Building<'a> {
     let id = SiteId::new(&site.name);
     let overviews: Vec<&SiteOverview> = gateways.iter().filter_map(|gateway| gateway.report?.site_overview.as_ref()).collect();
     let reachable = gateways.iter().any(|gateway| gateway.reachable);
@@ -137,7 +132,7 @@ fn building<'a>(
     let count = |severity: Severity| problems.iter().filter(|problem| problem.severity == severity).count();
     let is_cut_off = problems.iter().any(|problem| matches!(problem.kind.as_str(), "cut-off" | "no-leader"));
     let is_halted = reachable && problems.iter().any(|problem| problem.kind == "no-decider");
-    let figures = all.and_then(|all| all.buildings.get(&id)).filter(|_| reachable || gateways.is_empty());
+    let figures = all.buildings.get(&id).filter(|_| reachable || gateways.is_empty());
     let is_locked_here = me.lockdowns.iter().any(|lockdown| lockdown.site.as_ref() == Some(&id));
     let locked = is_locked_here || me.lockdowns_elsewhere.contains(&id) || overviews.iter().any(|overview| overview.is_locked);
     // A replica here is out of date while the building is cut off.

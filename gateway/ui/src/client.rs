@@ -34,7 +34,7 @@ pub const ROWS_PER_REQUEST: usize = 500;
 const OF_WHOLE_MESH: [&str; 3] = ["mesh", "people", "connections"];
 
 /// One request of a browser.
-#[derive(Clone)]
+#[derive(Clone, spalla_shared::SendSync)]
 pub struct Client {
     api: spalla_api::Client,
     host: Option<HeaderValue>,
@@ -78,9 +78,8 @@ impl Client {
         E::Response::read(response).await.map_err(|error| self.translate(error))
     }
 
-    /// For an endpoint that release 0.1.0 lacks, and that never answers 404 itself: a control plane also shows the pages of older
-    /// gateways. `None`: this is one.
-    pub async fn call_if_served<E: Endpoint>(&self, request: E) -> Result<Option<E::Response>, ApiRefusal> {
+    /// For a page that also has something to show if the thing does not exist, or has ended. `None`: the API has answered 404.
+    pub async fn call_if_found<E: Endpoint>(&self, request: E) -> Result<Option<E::Response>, ApiRefusal> {
         match self.call(request).await {
             Err(refusal) if refusal.status == 404 => Ok(None),
             answer => answer.map(Some),
@@ -240,7 +239,6 @@ impl Client {
         }
         let html = templates::render(template, minijinja::Value::from(Serde(values)))
             .map_err(|error| PageError::Internal(format!("{template}: {error:#}")))?;
-        let html = crate::words::look_alikes::tell_apart(html, &self.language, &me["sites"]);
         // By this header, a test knows that it has read every page.
         let name = cfg!(debug_assertions).then(|| [("spalla-template", template.to_owned())]);
         Ok((name, Html(html)).into_response())

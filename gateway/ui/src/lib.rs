@@ -34,7 +34,6 @@ pub mod help;
 mod navigation;
 mod people;
 mod pools;
-mod problem_list;
 mod qr;
 mod records;
 mod registers;
@@ -74,7 +73,7 @@ pub const LETTERS: Letters = Letters {
     test: words::message_words::test,
 };
 
-#[derive(Clone)]
+#[derive(Clone, spalla_shared::SendSync)]
 pub struct Ui {
     api: Router,
     has_tls: bool,

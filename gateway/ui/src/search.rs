@@ -30,15 +30,14 @@ struct Typed {
 async fn show(client: Client, Query(typed): Query<Typed>) -> Result<Response, PageError> {
     let text = typed.text.trim();
     let text = &text[..text.floor_char_boundary(TEXT_LEN_MAX)];
-    // `None`: the gateway is too old for this search.
-    let mut found = Some(Matches::default());
+    let mut found = Matches::default();
     let mut registers = Vec::new();
     if !text.is_empty() {
         let limit = if typed.brief { None } else { Some(PAGE_LEN) };
         let query = FindQuery { text: text.to_owned(), limit };
-        found = client.call_if_served(Find { query }).await?.map(|read| read.data);
+        found = client.call(Find { query }).await?.data;
         if client.me().await?.has_registers {
-            registers = client.call_if_served(ListRegisters {}).await?.map(|page| page.data).unwrap_or_default();
+            registers = client.call(ListRegisters {}).await?.data;
         }
     }
     // They are read from the history, which grows with the years. The dialog asks after each letter, so it only leads here.

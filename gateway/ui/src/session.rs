@@ -201,7 +201,7 @@ pub(crate) async fn account_page(
     let passkeys = client.call(ListPasskeys { query: PageQuery::default() }).await?.data;
     let ways = client.call(ShowLoginWays {}).await?.data;
     let messages = client.call(ShowOwnChannels {}).await?.data;
-    let pin = client.call_if_served(ShowOwnPin {}).await?.map(|own| own.data);
+    let pin = client.call(ShowOwnPin {}).await?.data;
     let values = json!({ "problem": problem, "pin": pin, "passkeys": passkeys, "ways": ways, "messages": messages, "tested": tested });
     client.page("pages/account.html", values).await
 }

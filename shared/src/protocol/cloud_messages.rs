@@ -53,10 +53,7 @@ pub struct CloudRequest {
     /// From the first response. Requests that can change something need it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub nonce: Option<String>,
-    /// Of a change of the configuration, by its organisation.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub signature: Option<String>,
-    /// Also covers the meshes and the reason. If there is one, `signature` is ignored.
+    /// Of a change of the configuration, by its organisation. It also covers the meshes and the reason.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub full_signature: Option<String>,
     /// The operator has only the role `responder`.

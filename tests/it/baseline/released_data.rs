@@ -74,7 +74,12 @@ async fn timers_of_a_release_fire_after_a_day_without_power() {
 async fn a_control_plane_has_all_its_data_and_its_mesh_continues_without_a_gap() {
     for baseline in releases() {
         let (mut installation, mut recording) = open(&baseline, SECOND_MS);
-        let control_plane = installation.start_control_plane(&recording.secrets["control plane"]).await;
+        let password = &recording.secrets["control plane"];
+        let control_plane = if baseline.ends_with("2") || baseline.ends_with("3") {
+            installation.start_control_plane_with_old_mesh(password).await
+        } else {
+            installation.start_control_plane(password).await
+        };
         let cloud = &control_plane.api;
         // Only a current report of its doors makes a building `locked`, and this one is not connected yet.
         recording.control_plane.0.get_mut("/lockdowns").expect("recorded")[0]["buildings"][0]["state"] = json!("unknown");

@@ -218,5 +218,5 @@ pub const LOG_OUT: &str = "LogOut";
 pub const PAGES: &str = "
     /buildings /doors /doors?site=plant /doors/plant/gate /doors/modes?site=plant /alarms /alarms?site=plant /muster /muster/plant /floors/plant
     /devices /devices/plant/gate /visits /visits/new /visits/INSTANCE /my-work /my-work/ITEM /requests /requests/INSTANCE /flows /flows/instances /flows/instances/INSTANCE
-    /flows/instances/ENDED /access /access/passages /access/doors/plant/gate /access/people/anna /people /people/anna /audit /settings /kiosk
+    /flows/instances/ENDED /access /audit/passages /access/doors/plant/gate /access/people/anna /people /people/anna /audit /settings /kiosk
     /doors/lockdown?site=plant /alarms/ALARM?site=plant /blocks /emergency";

@@ -2,13 +2,7 @@
 
 use super::{Browser, between, start_many};
 use crate::PROGRAM;
-use axum::body::Bytes;
-use axum::extract::State;
-use axum::http::{Method, StatusCode, Uri};
-use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
-use spalla_api::Outgoing;
-use spalla_api::content::{JSON, Raw};
 use spalla_api::devices::alarms::{ListOpenAlarms, OpenAlarmQuery};
 use spalla_tests::{Api, Mesh, until};
 use std::collections::BTreeSet;
@@ -59,7 +53,6 @@ async fn doors_and_alarms_beyond_the_first_page_are_shown() {
 
     let gus = Browser::log_in(api, "gus").await;
     alarms_are_at_their_doors(&gus).await;
-    alarms_are_at_their_doors(&at_older_gateway(&gus.api).await).await;
     an_opening_names_its_door(&gus).await;
     an_acknowledged_alarm_is_among_those_of_all_flows(&gus).await;
 
@@ -134,25 +127,4 @@ async fn an_acknowledged_alarm_is_among_those_of_all_flows(gus: &Browser) {
     let second = gus.page(&super::more(&first)).await;
     let past = between(&second, "<tbody>", "</tbody>");
     assert!(past.contains("It was the wind") && past.matches("<tr>").count() == 1, "an opening is no alarm: {past}");
-}
-
-/// The pages as a control plane shows them for release 0.1.0: the API of this gateway, without what it has gained since.
-async fn at_older_gateway(api: &Api) -> Browser {
-    async fn forward(State(api): State<Api>, method: Method, uri: Uri, body: Bytes) -> Response {
-        if uri.path().ends_with("/alarms") {
-            return StatusCode::NOT_FOUND.into_response();
-        }
-        match api.client().send(Outgoing { method, target: uri.to_string(), body: Some((JSON, body)) }).await {
-            Ok(response) if uri.path() == "/api/v1/devices" => {
-                Raw(response).text().await.expect("a text").replace("\"open_alarms\"", "\"unknown\"").into_response()
-            }
-            Ok(response) => response,
-            Err(refusal) => refusal.into_response(),
-        }
-    }
-    let pages = spalla_ui::router(axum::Router::new().fallback(forward).with_state(api.clone()), false);
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
-    let base = format!("http://{}", listener.local_addr().expect("an address"));
-    tokio::spawn(axum::serve(listener, pages).into_future());
-    Browser::of(Api::new(base, api.token.clone()))
 }

@@ -38,7 +38,6 @@ async fn help_opens_at_the_role_of_its_reader_and_serves_what_it_links_to() {
         assert!(rita.page(address).await.contains(text), "{address} lacks {text}");
     }
     assert_eq!(rita.get("/help/README").await.location, "/help");
-    assert_eq!(rita.get("/help/flows").await.location, "/help/reference/flows");
     // A development build reads the files from their folders.
     for outside in ["/help/examples/..%2FCargo.toml", "/help/..%2F..%2FREADME"] {
         assert_eq!(rita.get(outside).await.status, 404, "{outside}");

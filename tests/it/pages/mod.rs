@@ -25,7 +25,6 @@ mod people;
 mod pools;
 mod records;
 mod registers;
-mod released_routes;
 mod requests;
 mod roles;
 mod running_flows;
@@ -40,6 +39,7 @@ use futures::StreamExt;
 use reqwest::header::{CONTENT_TYPE, COOKIE, LOCATION, REFERER};
 use reqwest::{Method, RequestBuilder};
 use spalla_service::cookies::SESSION_COOKIE;
+use spalla_tests::api::local_http_client;
 use spalla_tests::{Api, STEP_TIMEOUT};
 
 /// One session at one gateway. Follows no redirect by itself.
@@ -69,7 +69,7 @@ impl Browser {
 
     /// The session of `api`. With an empty token: somebody who is not logged in.
     pub fn of(api: Api) -> Self {
-        let http = reqwest::Client::builder().redirect(reqwest::redirect::Policy::none()).timeout(STEP_TIMEOUT).no_proxy();
+        let http = local_http_client().redirect(reqwest::redirect::Policy::none()).timeout(STEP_TIMEOUT);
         Self { api, other_cookies: String::new(), http: http.pool_max_idle_per_host(0).build().expect("an HTTP client") }
     }
 

@@ -114,7 +114,6 @@ async fn somebody_on_leave_is_stopped_on_every_tab_until_they_are_back(olga: &Br
     let badge = badge.expect("a form from before the suspension activates nothing");
     assert!(!olga.submit(page, "/people/u7/resume", &[("badge", badge)]).await.text.contains("checked>Card 4711"));
     assert_eq!(olga.api.get("/people/u7/badges").await.data()[0]["state"], "active");
-    assert_eq!(olga.get("/access/passages?person=u7").await.location, "/audit/passages?person=u7");
 }
 
 async fn a_selection_joins_a_group_and_is_found_by_it(olga: &Browser) {

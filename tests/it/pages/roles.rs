@@ -20,7 +20,7 @@ const VISITOR: &str = "Vera Voss";
 const VISITOR_MAIL: &str = "vera@guest.example";
 const PAGES: &str = "
     / /buildings /doors /doors?site=works /doors/works/vault /doors/modes?site=works /floors/works /alarms?site=works
-    /devices /devices?site=works /devices/works/vault /access/doors/works/vault /access/passages /blocks /settings
+    /devices /devices?site=works /devices/works/vault /access/doors/works/vault /audit/passages /blocks /settings
     /visits?state=all /visits?state=all&site=works VISIT VISIT/change /muster/works /my-work?all=yes
     /flows /flows/instances?status=all /audit /audit?group=site:works";
 const RESOURCES: &str = "

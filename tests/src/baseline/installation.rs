@@ -98,6 +98,11 @@ impl Installation {
         ControlPlane::run(self.command(), ["--data", &self.cloud_folder()], password).await
     }
 
+    /// For a database whose mesh has last reported a release before 0.3.0, and is upgraded while the control plane is stopped.
+    pub async fn start_control_plane_with_old_mesh(&self, password: &str) -> ControlPlane {
+        ControlPlane::run(self.command(), [&format!("--data={}", self.cloud_folder()), "--accept-old-meshes"], password).await
+    }
+
     fn cloud_folder(&self) -> String {
         self.folder.path().join("cloud").display().to_string()
     }

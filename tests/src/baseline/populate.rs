@@ -188,7 +188,6 @@ async fn use_control_plane(building: &Building, cloud: &Api, recording: &mut Rec
         label: String::new(),
         documents: "{ kind: role, name: porter, allows: [ view ] }".into(),
         reason: "A new role".into(),
-        signature: String::new(),
         full_signature: String::new(),
         soak_minutes: 0,
     };

@@ -150,9 +150,7 @@ pub struct AccessPreview {
     /// Doors that would be unlocked for everybody at other times.
     pub unlocked: SomeDoors,
     /// What changes, where and when. At most 20, the most harmful kinds first.
-    #[serde(default)]
     pub effects: Vec<AccessEffect>,
-    #[serde(default)]
     pub effects_left_out: usize,
     /// Who would have to approve the change: `role:…` or `user:…`, each with its title.
     pub approvers: Vec<Titled>,

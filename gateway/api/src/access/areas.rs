@@ -49,9 +49,8 @@ endpoints! {
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct AreaRow {
     pub name: String,
-    /// The declared title, or the name in words. Absent at older gateways.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub title: Option<String>,
+    /// The declared title, or the name in words.
+    pub title: String,
     pub doors: Vec<DeviceId>,
     /// As in the resource: `rule` and `when_unreachable`.
     #[serde(skip_serializing_if = "Option::is_none")]

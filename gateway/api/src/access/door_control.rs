@@ -58,19 +58,14 @@ pub struct DoorControl {
     pub alarm_when_forced: bool,
     pub held_after_seconds: Option<u32>,
     /// What the door demands besides a right.
-    #[serde(default)]
     pub demands: Demands,
     /// The schedules that `demands` names.
-    #[serde(default)]
     pub demand_schedules: Vec<Titled>,
     /// A reader asks the gateway, which can therefore enforce `demands`.
-    #[serde(default)]
     pub has_reader: bool,
     /// Readers that always demand a PIN, because of their key `requires_pin`.
-    #[serde(default)]
     pub readers_with_pin: Vec<Titled>,
     /// Its profile has a long opening.
-    #[serde(default)]
     pub can_open_longer: bool,
     /// The access group whose members get it.
     pub longer_opening_for: Option<Titled>,

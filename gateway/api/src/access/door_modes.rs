@@ -53,29 +53,22 @@ pub struct DoorModeList {
     /// Number of doors that nothing covers in a lockdown.
     pub uncovered_in_lockdown: usize,
     /// The titles of the first 20 of them.
-    #[serde(default)]
     pub uncovered_titles: Vec<String>,
     /// Number of other doors that are offline, and so could not confirm a lockdown.
-    #[serde(default)]
     pub offline: usize,
     /// The titles of the first 20 of them.
-    #[serde(default)]
     pub offline_titles: Vec<String>,
     /// Number of doors that nothing covers in a fire.
     pub uncovered_in_fire: usize,
     /// No emergency plan, and no life-safety flow that can open doors, starts when a fire is confirmed at the site, so only wiring releases its doors.
-    #[serde(default)]
     pub lacks_fire_flow: bool,
     /// No device of the building can confirm a fire, so a flow that waits for that does not count.
-    #[serde(default)]
     pub lacks_fire_panel: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fire_flow_gap: Option<FireFlowGap>,
     /// The titles of the doors that their own controller held shut before the lockdown. Its end leaves them shut.
-    #[serde(default)]
     pub staying_shut: Vec<String>,
     /// Number of doors at which the end of the lockdown also ends any hold that was set at their own controller.
-    #[serde(default)]
     pub losing_holds: usize,
     /// Number of doors that the query selects.
     pub total: usize,

@@ -22,10 +22,8 @@ pub struct Guidance {
     pub muster_point: Option<String>,
     pub has_roll_call: bool,
     /// It has outlasted a fire: whoever is outside must not go in.
-    #[serde(default)]
     pub is_after_fire: bool,
     /// What else is in force in the building.
-    #[serde(default)]
     pub others: Vec<EmergencyName>,
     pub reader: Reader,
     /// The reader's own mark: `safe`, `needs-help` or `missing`.

@@ -107,7 +107,6 @@ pub struct MusterList {
     /// Time of the first mark; null if no roll call is in progress.
     pub started_at: Option<Time>,
     /// When the previous roll call was finished; null if that was before the fire release that is in force.
-    #[serde(default)]
     pub last_finished_at: Option<Time>,
     /// Whether the caller may mark people.
     pub may_mark: bool,
@@ -132,16 +131,13 @@ pub struct MusterList {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<MusterMessage>,
     /// The building has a fire release or is evacuated, and no message about that is known to have been sent.
-    #[serde(default)]
     pub is_message_missing: bool,
     /// The newest message of a warden in this roll call.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub links: Option<MusterLinks>,
     /// Whether this gateway has a mail server for such a message.
-    #[serde(default)]
     pub can_send_links: bool,
     /// Null until all gateways of the building know drills.
-    #[serde(default)]
     pub is_drill: Option<bool>,
 }
 
@@ -186,7 +182,6 @@ pub struct MusterMessage {
     /// The doors do not show who is inside, so it went to everybody.
     pub to_everybody: bool,
     /// Its subject began with "Drill:".
-    #[serde(default)]
     pub is_drill: bool,
 }
 

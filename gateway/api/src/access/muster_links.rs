@@ -61,7 +61,6 @@ pub struct SafeLinkView {
     pub name: String,
     /// The title of the building.
     pub building: String,
-    #[serde(default)]
     pub is_drill: bool,
     /// `open`, `safe`, `needs-help` or `missing`.
     pub state: String,

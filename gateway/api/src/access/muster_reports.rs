@@ -40,7 +40,6 @@ pub struct RollCallSummary {
     pub totals: MusterTotals,
     /// False: people without a mark were not recorded, and are in neither the totals nor the report.
     pub has_unmarked: bool,
-    #[serde(default)]
     pub is_drill: bool,
 }
 

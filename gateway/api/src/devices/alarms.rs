@@ -82,8 +82,7 @@ pub struct OpenAlarm {
     /// Who may acknowledge it: `user:…` or `role:…`.
     pub to: String,
     /// Whether the caller may acknowledge it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub may_answer: Option<bool>,
+    pub may_answer: bool,
     pub at: Time,
     /// The time that the device gives, if it has reported the alarm late.
     pub happened_at: Option<Time>,
@@ -100,8 +99,7 @@ pub struct OpenAlarm {
     pub title: Option<String>,
     /// The camera that shows the device.
     pub watched_by: Option<DeviceId>,
-    /// Null from gateways of release 0.1.0.
-    pub site: Option<SiteId>,
+    pub site: SiteId,
     /// The device if it is a door, or the door whose contact it is.
     pub door: Option<Titled>,
     /// How often it has happened again while it was open.

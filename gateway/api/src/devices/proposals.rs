@@ -39,13 +39,10 @@ pub struct DeviceProposal {
     pub parameters: BTreeMap<String, String>,
     pub last_seen: Time,
     /// What the device has announced, but will not work.
-    #[serde(default)]
     pub findings: Vec<String>,
     /// Whether its admission needs `fail_mode`.
-    #[serde(default)]
     pub needs_fail_mode: bool,
     /// Whether its admission needs `pulse_ms`.
-    #[serde(default)]
     pub needs_pulse: bool,
 }
 

@@ -41,7 +41,7 @@ pub struct InstanceStarted {
     pub instance: Option<InstanceId>,
     pub index: u64,
     pub group: GroupId,
-    /// For the forms `lockdown` and `end-lockdown`. Release 0.2.0 does not report it.
+    /// For the forms `lockdown` and `end-lockdown`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lockdown: Option<LockdownResult>,
     /// For a button: the flows with its tag that have not started. The button has acted all the same.

@@ -57,11 +57,11 @@ pub struct InstanceQuery {
     pub limit: Option<usize>,
     /// `namespace/name:version` or a part of it.
     pub flow: Option<String>,
-    /// Only instances of the flows with this value of the tag `form`, for example `alarm`. Release 0.1.0 ignores it.
+    /// Only instances of the flows with this value of the tag `form`, for example `alarm`.
     pub form: Option<String>,
     /// Exact business key.
     pub key: Option<String>,
-    /// Any part of the business key. Capitals, accents, blanks and hyphens do not matter. Older gateways ignore it.
+    /// Any part of the business key. Capitals, accents, blanks and hyphens do not matter.
     pub search: Option<String>,
     /// RFC 3339.
     pub started_before: Option<String>,

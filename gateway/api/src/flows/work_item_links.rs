@@ -70,10 +70,8 @@ pub struct LinkedWorkItem {
     /// The visit that it is about.
     pub visit: Option<VisitRow>,
     /// The entries of the watch list that it asks about.
-    #[serde(default)]
     pub watch_list: Vec<WatchRow>,
     /// Of the building of the visit, else of this gateway.
-    #[serde(default)]
     pub time_zone: String,
     /// The building of the visit is locked down since this time: the visitor cannot come in.
     pub locked_since: Option<Time>,
@@ -81,7 +79,6 @@ pub struct LinkedWorkItem {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_locked_down: bool,
     /// The building of the visit has a fire release or an evacuation.
-    #[serde(default)]
     pub is_evacuated: bool,
     /// Who answered what. Also set if the person has voted and others have not yet.
     pub answer: Option<LinkAnswer>,

@@ -77,7 +77,6 @@ pub struct WorkItemRow {
     /// Where the visit, or whatever the flow handles, takes place, if that is known.
     pub site: Option<SiteId>,
     /// Of its building: people type times in this zone.
-    #[serde(default)]
     pub time_zone: String,
     /// `user:…`, `role:…`, `duty:…`, or `link:` for somebody without an account.
     pub to: String,
@@ -94,8 +93,7 @@ pub struct WorkItemRow {
     /// `approval` or `task`
     pub kind: String,
     pub title: String,
-    /// The title with names in place of the ids of people and devices. Older gateways leave it out.
-    #[serde(default)]
+    /// The title with names in place of the ids of people and devices.
     pub plain_title: String,
     /// Of an approval.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -188,12 +186,11 @@ pub struct WorkItemResponse {
     /// The visit that the work item is about, as its host sees it.
     pub visit: Option<VisitRow>,
     /// The entries of the watch list that it asks about. Only for those who decide, and have the permission `watchlist`.
-    #[serde(default)]
     pub watch_list: Vec<WatchRow>,
     /// The change of rules that it asks about. Only for callers with the permission `view`.
     pub change: Option<PendingChangeRow>,
-    /// The caller is a person to whom it is assigned. Older gateways leave it out.
-    pub may_answer: Option<bool>,
+    /// The caller is a person to whom it is assigned.
+    pub may_answer: bool,
     pub freshness: Freshness,
 }
 

@@ -32,7 +32,7 @@ pub struct GatewayBackups {
     pub site: SiteId,
     /// The schedule is on, and includes the building of this gateway.
     pub is_scheduled: bool,
-    /// Null if it has never made one, does not respond, or runs an older version.
+    /// Null if it has never made one, or does not respond.
     pub backups: Option<StoredBackups>,
 }
 

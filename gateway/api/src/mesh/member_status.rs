@@ -102,10 +102,10 @@ pub struct NodeStatus {
     #[serde(default)]
     #[schema(value_type = Option<i64>)]
     pub certificate_expires_at: Option<Timestamp>,
-    /// Which history of each group it has. `None` if the history cannot be read, or if an older build does not report it.
+    /// Which history of each group it has. `None` if the history cannot be read.
     #[serde(default)]
     pub history: Option<Vec<ReportedHistory>>,
-    /// `None` if an older build does not report it, or if the gateway has no replica of its site's group yet.
+    /// `None` if the gateway has no replica of its site's group yet.
     #[serde(default)]
     pub site_overview: Option<SiteOverview>,
     /// It has no contact with a leader of its own site's group, so the site admits no one and raises no alarms.
@@ -114,16 +114,15 @@ pub struct NodeStatus {
     /// Groups that are halted at this gateway.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub halted: Vec<HaltStatus>,
-    /// `None` if an older build does not report it.
     #[serde(default)]
     pub mail: Option<MailSource>,
     /// Absent while it has no scheduled backups, and is not to make any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backups: Option<super::backup::StoredBackups>,
-    /// Where devices connect with MQTT. Empty for a gateway of an older release.
+    /// Where devices connect with MQTT.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub device_listeners: Vec<DeviceListener>,
-    /// The voters of its site's group. Empty for a gateway of an older release.
+    /// The voters of its site's group.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub site_voters: Vec<NodeId>,
     /// The address that moves between the gateways of its site.

@@ -66,7 +66,6 @@ pub struct PersonalData {
     /// As `data:image/jpeg;base64,…`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub photo: Option<String>,
-    #[serde(default)]
     pub badges: Vec<crate::access::badges::BadgeRow>,
     pub login: Option<PersonalLogin>,
     pub last_seen: Option<PersonalLastPassage>,
@@ -91,7 +90,6 @@ pub struct PersonalLogin {
     /// The id of the person at the identity provider.
     pub identity_provider: Option<String>,
     /// The names of the browsers that get push messages.
-    #[serde(default)]
     pub push_devices: Vec<String>,
     /// For messages. Null if the person has not chosen them.
     pub channels: Option<Vec<String>>,
@@ -139,9 +137,8 @@ pub struct PersonalTraceLine {
 pub struct ErasedPerson {
     pub pseudonym: String,
     pub index: u64,
-    /// What was erased. Null from older gateways.
-    #[serde(default)]
-    pub erased: Option<ErasurePreview>,
+    /// What was erased.
+    pub erased: ErasurePreview,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
@@ -172,7 +169,6 @@ pub struct ErasureSubject {
     /// Addresses and numbers.
     pub details: Vec<String>,
     /// A person who was not deactivated. After an erasure, an old list would give them their access again.
-    #[serde(default)]
     pub is_active: bool,
     /// Number of visits.
     pub visits: usize,

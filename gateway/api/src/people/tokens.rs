@@ -57,11 +57,8 @@ pub struct TokenRow {
     pub created_at: Time,
     pub expires_at: Time,
     /// The person whose rights a personal token follows. Null: a service token.
-    #[serde(default)]
     pub owner: Option<String>,
-    #[serde(default)]
     pub owner_name: Option<String>,
-    #[serde(default)]
     pub warnings: Vec<TokenWarning>,
 }
 

@@ -206,9 +206,8 @@ pub enum AuditVerification {
         /// Whether a gateway of this mesh has signed the checkpoint.
         #[serde(skip_serializing_if = "Option::is_none")]
         signed: Option<bool>,
-        /// The trail. Absent from gateways up to release 0.2.0.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        group: Option<GroupId>,
+        /// The trail.
+        group: GroupId,
         /// The other trails that were verified.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         also_verified: Vec<GroupId>,
@@ -220,9 +219,8 @@ pub enum AuditVerification {
     Broken {
         seq: u64,
         reason: String,
-        /// The trail. Absent from gateways up to release 0.2.0.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        group: Option<GroupId>,
+        /// The trail.
+        group: GroupId,
     },
 }
 
@@ -232,7 +230,7 @@ impl AuditVerification {
     pub fn and(mut self, other: Self) -> Self {
         let Self::Verified { also_verified, .. } = &mut self else { return self };
         match other {
-            Self::Verified { group, .. } => also_verified.extend(group),
+            Self::Verified { group, .. } => also_verified.push(group),
             broken @ Self::Broken { .. } => return broken,
         }
         self

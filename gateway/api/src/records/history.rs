@@ -60,7 +60,6 @@ pub struct HistoryOfKind {
     pub size_max: u64,
     pub days: u32,
     /// The days that `size_max` and the disk have room for, at the average rate of what is stored. Null while nothing is.
-    #[serde(default)]
     pub days_that_fit: Option<u32>,
     /// RFC 3339.
     pub oldest_at: Option<String>,

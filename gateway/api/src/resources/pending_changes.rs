@@ -45,9 +45,7 @@ pub struct PendingChangeRow {
     /// Number of resources after the first 1,000. `GET /api/v1/pending-changes/{id}/resources` lists all.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resources_omitted: Option<usize>,
-    /// An older gateway leaves it out.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub effect: Option<ChangeEffect>,
+    pub effect: ChangeEffect,
 }
 
 /// What a change does, for people to read.

@@ -38,7 +38,6 @@ pub struct SetupProgress {
     /// Logins of tablets for which a password was chosen.
     pub tablets: usize,
     /// A gateway of some building makes a backup each day.
-    #[serde(default)]
     pub has_backups: bool,
     /// Where the API of this gateway is reached.
     pub url: String,
@@ -56,13 +55,10 @@ pub struct BuildingProgress {
     pub has_gateway: bool,
     /// The ready flow for visitors is on there, with saved settings.
     pub receives_visitors: bool,
-    #[serde(default)]
     pub has_doors: bool,
     /// A device there can confirm a fire.
-    #[serde(default)]
     pub has_fire_panel: bool,
     /// An emergency plan, or a flow that is on there, releases the doors in a fire.
-    #[serde(default)]
     pub has_fire_release: bool,
     /// The resource that is its emergency plan `fire`.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -82,10 +82,8 @@ pub struct ConnectionRow {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sites_elsewhere: Vec<crate::people::sessions::SiteElsewhere>,
     pub feeds: Vec<FeedStatus>,
-    #[serde(default)]
     pub alarms: Vec<ConnectionAlarmRow>,
     /// The day on which its secret stops working.
-    #[serde(default)]
     pub secret_expires: Option<String>,
 }
 
@@ -123,13 +121,10 @@ pub struct FeedStatus {
     pub missing_count: usize,
     /// Up to 50 of the records that it no longer finds.
     pub missing: Vec<String>,
-    #[serde(default)]
     pub losses: Vec<FeedLoss>,
     /// Records that cannot be read, counted up to 1,000.
-    #[serde(default)]
     pub skipped_count: usize,
     /// Up to 50 of them.
-    #[serde(default)]
     pub skipped: Vec<SkippedRow>,
 }
 
@@ -167,7 +162,6 @@ pub struct ConnectionDetails {
     /// Their names.
     pub secrets: Vec<String>,
     /// The fingerprint of its pinned certificate.
-    #[serde(default)]
     pub certificate_sha256: Option<String>,
 }
 

@@ -51,7 +51,6 @@ pub struct MailOverview {
     /// Gateways that send no mail, or use another server, as `spalla mesh status` reports them.
     pub warnings: Vec<String>,
     /// The recipients for whom messages wait at this gateway.
-    #[serde(default)]
     pub deferred: Vec<DeferredMail>,
     /// Why the server has failed at this gateway, if it has accepted no message since.
     pub outage: Option<String>,
@@ -88,7 +87,7 @@ pub struct MailServerSettings {
 pub struct GatewayMail {
     pub node: NodeId,
     pub site: SiteId,
-    /// Null if the gateway does not respond, or runs an older version.
+    /// Null if the gateway does not respond.
     pub source: Option<MailSource>,
 }
 

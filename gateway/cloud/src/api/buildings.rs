@@ -105,6 +105,7 @@ impl From<Building> for BuildingStatus {
             certificate_expires_at,
             versions,
             problems,
+            is_too_old,
             labels,
         } = stored;
         Self {
@@ -127,6 +128,7 @@ impl From<Building> for BuildingStatus {
             certificate_expires_at: certificate_expires_at.map(|at| at.0),
             versions,
             problems,
+            is_too_old,
             labels,
         }
     }

@@ -23,10 +23,8 @@ use spalla_api::content::Reply;
 use spalla_api::devices::watch::WatchDevices;
 use spalla_api::mesh::change_stream::StreamChanges;
 use spalla_api::people::sessions::{Caller, WhoAmI};
-use spalla_api::systems::connectors::{ConnectorRow, ListConnectors};
-use spalla_api::{ApiError, Data, Endpoint, ErrorCode, Page, RESPONDER_VERBS};
+use spalla_api::{ApiError, Data, Endpoint, ErrorCode, RESPONDER_VERBS};
 use spalla_shared::cloud_messages::CloudRequest;
-use spalla_shared::freshness::Freshness;
 use spalla_shared::topic::is_name;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -172,21 +170,17 @@ async fn show(State(pages): State<MeshPages>, mut request: Request) -> Response 
 /// The API of the mesh, for its pages. They also learn that they are shown by a control plane.
 async fn relay(State((app, mesh)): State<(App, GroupName)>, request: Request) -> Result<Response, Response> {
     let is_whoami = request.uri().path() == WhoAmI::DECLARATION.path;
-    let is_connectors = request.uri().path() == ListConnectors::DECLARATION.path;
     let (mut parts, body) = request.into_parts();
     let session = Session::from_request_parts(&mut parts, &app).await.map_err(IntoResponse::into_response)?;
     let name = account::parts(&session.operator.name).1.to_owned();
     let is_administrator = session.operator.has_role(Role::Administrator, &mesh.organisation);
     let call = Call::from_request(Request::from_parts(parts, body), &app).await?;
     let response = call.send(&app, &mesh, session).await.map_err(IntoResponse::into_response)?;
-    if is_connectors && response.status() == StatusCode::NOT_FOUND {
-        return Ok(Json(own_connectors()).into_response());
-    }
     if !is_whoami || !response.status().is_success() {
         return Ok(response);
     }
     let mut caller = Data::<Caller>::read(response).await.map_err(IntoResponse::into_response)?.data;
-    // Gateways of release 0.1.0 do not know the role, and their pages would offer what is refused.
+    // The pages must not offer what the control plane refuses to pass on.
     caller.permissions.retain(|verb| is_administrator || RESPONDER_VERBS.contains(verb));
     let control_plane = format!("{}/{}", mesh.organisation, mesh.mesh);
     Ok(Json(Data { data: RemoteCaller { caller: Caller { name: Some(name), ..caller }, control_plane, is_responder: !is_administrator } })
@@ -200,13 +194,6 @@ struct RemoteCaller {
     /// `organisation/mesh`
     control_plane: String,
     is_responder: bool,
-}
-
-/// In place of those of release 0.1.0, which has a library of connectors but does not list it.
-fn own_connectors() -> Page<ConnectorRow> {
-    let data: Vec<ConnectorRow> = spalla_library::connectors().map(ConnectorRow::from).collect();
-    let freshness = Freshness { applied: 0, leader: None, stale: false, leader_seen_ms: None };
-    Page { total: data.len(), data, totals: None, unreachable: None, without_sites: Vec::new(), next: None, freshness }
 }
 
 impl From<RequestError> for ApiError {

@@ -8,6 +8,7 @@ use crate::rollout::{RolloutState, Target};
 use crate::store::{NewRollout, Role, Rollout};
 use serde_json::json;
 use spalla_api::{ApiError, ErrorCode};
+use spalla_broker::blocking;
 use spalla_broker::clock::wall_now;
 use spalla_shared::resource;
 
@@ -22,17 +23,17 @@ async fn list(app: App, session: Session, _: ListRollouts) -> Answer<Vec<Rollout
 }
 
 async fn start(app: App, session: Session, StartRollout { body }: StartRollout) -> Answer<ChangedRollout> {
-    let RolloutRequest { organisation, label, documents, reason, signature, full_signature, soak_minutes } = body;
+    let RolloutRequest { organisation, label, documents, reason, full_signature, soak_minutes } = body;
     session.require(Role::Administrator, &organisation)?;
     if soak_minutes > SOAK_MINUTES_MAX {
         return Err(ApiError::invalid(format!("`soak_minutes` can be at most {SOAK_MINUTES_MAX}")));
     }
-    let read = tokio::task::spawn_blocking(move || resource::read(&documents).map(|_| documents)).await;
+    let read = blocking::spawn(move || resource::read(&documents).map(|_| documents)).await;
     let documents = read.map_err(ApiError::internal)?.map_err(|diagnostics| {
         let first = diagnostics.first().map(ToString::to_string).unwrap_or_default();
         ApiError::invalid(format!("nothing was started. {first}")).with_details(json!(diagnostics))
     })?;
-    let signature = if full_signature.is_empty() { signature } else { format!("{signature} {full_signature}") };
+    let signature = if full_signature.is_empty() { full_signature } else { format!(" {full_signature}") };
     let new = NewRollout { organisation: organisation.clone(), label, documents, reason, signature, soak_ms: soak_minutes * 60_000 };
     begin(&app, &session, new).await
 }

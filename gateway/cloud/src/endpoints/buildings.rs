@@ -96,9 +96,12 @@ pub struct BuildingStatus {
     pub certificate_expires_at: Option<i64>,
     /// Versions of Spalla on its gateways.
     pub versions: Vec<String>,
-    /// As its gateways list them, the most severe first. Null: they are of an earlier release.
+    /// As its gateways list them, the most severe first. Null until they have reported any list.
     #[serde(default)]
     pub problems: Option<Vec<Problem>>,
+    /// One of its gateways runs a release that the control plane no longer serves. Its events still arrive.
+    #[serde(default)]
+    pub is_too_old: bool,
     pub labels: Vec<String>,
 }
 

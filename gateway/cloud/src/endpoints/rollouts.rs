@@ -108,10 +108,7 @@ pub struct RolloutRequest {
     /// What the change is for.
     #[serde(default)]
     pub reason: String,
-    /// Of the organisation, if its meshes accept only signed changes.
-    #[serde(default)]
-    pub signature: String,
-    /// Also covers the meshes and the reason. Gateways of release 0.1.0 need `signature`.
+    /// Of the organisation, if its meshes accept only signed changes. It also covers the meshes and the reason.
     #[serde(default)]
     pub full_signature: String,
     /// How long to wait for new problems after each wave.

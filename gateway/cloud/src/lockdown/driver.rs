@@ -88,7 +88,7 @@ impl Building<'_> {
     /// Starts a lockdown, or extends the running one.
     async fn lock(&self) -> Result<BuildingState, AskError> {
         match self.start("lockdown", Some(self.order.until), 0).await {
-            // The flows of release 0.1.0 run once at a time.
+            // Deployed flows of release 0.1.0 run once at a time.
             Err(refusal @ AskError::Refused { status: CONFLICT, .. }) => {
                 let running = self.running().await?.ok_or(refusal)?;
                 self.set_end_of(running).await?;

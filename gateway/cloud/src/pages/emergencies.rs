@@ -4,7 +4,7 @@ use crate::endpoints::buildings::BuildingStatus;
 use crate::endpoints::login::Caller;
 use crate::store::Role;
 use serde_json::{Value, json};
-use spalla_shared::cloud_messages::{ModeReport, ReportedEmergency};
+use spalla_shared::cloud_messages::ReportedEmergency;
 use spalla_ui::segment;
 use std::cmp::Reverse;
 
@@ -14,7 +14,7 @@ pub fn rows(buildings: &[BuildingStatus], caller: &Caller) -> Vec<Value> {
     for building in buildings {
         let Some(report) = &building.report else { continue };
         let Some(modes) = &report.modes else { continue };
-        let Some(emergency) = modes.emergency.clone().or_else(|| of_earlier_release(modes)) else { continue };
+        let Some(emergency) = &modes.emergency else { continue };
         let may_respond =
             ["", &building.organisation].iter().any(|name| caller.roles.get(*name).is_some_and(|role| *role >= Role::Responder));
         let console = match may_respond {
@@ -24,7 +24,7 @@ pub fn rows(buildings: &[BuildingStatus], caller: &Caller) -> Vec<Value> {
         let sought = emergency.roll_call.map_or(0, |roll_call| roll_call.sought);
         let row = json!({
             "site": building.site, "building": if building.title.is_empty() { &building.site } else { &building.title }, "areas": [],
-            "kind": kind(&emergency), "title": emergency.title.as_deref().unwrap_or_default(), "is_drill": emergency.is_drill,
+            "kind": kind(emergency), "title": emergency.title.as_deref().unwrap_or_default(), "is_drill": emergency.is_drill,
             "since": emergency.since, "reader": "responder", "address": "/fleet", "console": console, "sought": sought,
             "has_roll_call": emergency.kind == "fire", "roll_call": emergency.roll_call,
             "modes": { "doors": modes.doors, "confirmed": modes.confirmed, "is_stale": !report.is_current },
@@ -38,9 +38,4 @@ pub fn rows(buildings: &[BuildingStatus], caller: &Caller) -> Vec<Value> {
 /// A later release may know more kinds.
 fn kind(emergency: &ReportedEmergency) -> &str {
     if matches!(&*emergency.kind, "fire" | "lockdown") { &emergency.kind } else { "plan" }
-}
-
-fn of_earlier_release(modes: &ModeReport) -> Option<ReportedEmergency> {
-    let (kind, mode) = modes.releases.first().map(|mode| ("fire", mode)).or_else(|| Some(("lockdown", modes.lockdowns.first()?)))?;
-    Some(ReportedEmergency { kind: kind.into(), since: mode.since, ..ReportedEmergency::default() })
 }

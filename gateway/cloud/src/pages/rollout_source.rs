@@ -99,8 +99,6 @@ impl Source<'_> {
         loop {
             let request = ListDocuments { kind: kind.into(), query: PageQuery { limit: Some(PAGE_LEN), after } };
             let page = match self.client.call_below(&self.prefix(), request).await {
-                // Release 0.1.0 lists only its flows.
-                Err(refusal) if refusal.status == 404 => return Ok(all),
                 // The token of the mesh can be limited to some buildings.
                 Err(refusal) if refusal.status == 403 && kind == "connection" => return Ok(all),
                 page => page?,

@@ -162,13 +162,11 @@ async fn send(requests: &Requests, rollout: &Rollout, change: &(Documents, Strin
     let (is_check, (documents, signature)) = (rollout.wave == 0, change);
     let mesh = GroupName { organisation: rollout.organisation.clone(), mesh: target.mesh.clone(), site: None };
     let reason: String = form_urlencoded::byte_serialize(rollout.reason.as_bytes()).collect();
-    let (released, full) = signature.split_once(' ').unwrap_or((signature, ""));
-    let given = |signature: &str| (!signature.is_empty()).then(|| signature.to_owned());
+    let full_signature = signature.split_once(' ').map(|(_, full)| full.to_owned());
     let request = CloudRequest {
         by: rollout.sent_by.clone(),
         path: format!("/apply?dry_run={is_check}&reason={reason}"),
-        signature: given(released),
-        full_signature: given(full),
+        full_signature,
         ..CloudRequest::default()
     };
     let now = wall_now();

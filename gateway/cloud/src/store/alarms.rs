@@ -4,7 +4,7 @@
 //! event of a device -> opens the alarm at once, or repeats an open one
 //! summary           -> gives it the id, count and holder that it has in the building, and ends it when it has ended there
 //! ```
-//! Gateways of releases up to 0.2.0 list no alarms in their summaries. Only for them are the repetitions counted here.
+//! Repetitions are counted here only for an alarm that its building does not list, for example because no flow takes its kind.
 
 use super::sql::Connection;
 use super::usage::Usage;

@@ -7,6 +7,7 @@ mod alarm_routes;
 mod alarms;
 mod erasures;
 mod lockdowns;
+mod old_meshes;
 mod open_alarms;
 mod postgres;
 mod postgres_address;
@@ -26,6 +27,7 @@ pub use accounts::{ClaimResult, Member, Operator, Role};
 pub use alarm_answers::AlarmAnswer;
 pub use alarm_routes::{AlarmRoute, Notice};
 pub use lockdowns::{Lockdown, LockedBuilding, NewLockdown};
+pub use old_meshes::OldMeshes;
 pub use open_alarms::{OpenAlarms, ShownAlarm};
 pub use read::{EventFilter, EventPage, EventPeriod, StoredEvent, Totals};
 pub use silences::{BUILDING_SILENT, MESH_SILENT};
@@ -37,6 +39,8 @@ pub use rollouts::{NewRollout, Rollout};
 
 use crate::ingest::report::{GroupName, Report};
 use parking_lot::Mutex;
+use spalla_api::releases::OLDEST_SERVED;
+use spalla_broker::blocking;
 use spalla_service::uplink::wire::Encoding;
 use sql::Connection;
 use std::path::Path;
@@ -62,6 +66,12 @@ pub enum StoreError {
     Unavailable(String),
     #[error("the database of the control plane: {0}")]
     Failed(String),
+    #[error(
+        "cannot upgrade the control plane, because these meshes have last reported a release before {OLDEST_SERVED}: {0}. The database is \
+         unchanged. Start the previous version again, and upgrade their gateways first. If they are upgraded already or gone for good, \
+         start this version once with --accept-old-meshes"
+    )]
+    OldMeshes(String),
 }
 
 /// Up to which event of a log everything is stored.
@@ -74,7 +84,7 @@ pub struct Position {
 }
 
 /// One connection writes, another one reads, so that pages do not wait for events.
-#[derive(Clone)]
+#[derive(Clone, spalla_shared::SendSync)]
 pub struct Store {
     writer: Arc<Mutex<Connection>>,
     reader: Arc<Mutex<Connection>>,
@@ -87,9 +97,12 @@ pub struct Store {
 
 impl Store {
     /// Opens or creates a SQLite file. Blocks.
-    pub fn open(path: &Path) -> Result<Self> {
-        let open = || Ok(Self::new(schema::open_file(path)?, schema::open_file(path)?));
-        open().map_err(|error: StoreError| StoreError::Failed(format!("{}: {error}", path.display())))
+    pub fn open(path: &Path, old_meshes: OldMeshes) -> Result<Self> {
+        let open = || Ok(Self::new(schema::open_file(path, old_meshes)?, schema::open_file(path, old_meshes)?));
+        open().map_err(|error: StoreError| match error {
+            StoreError::OldMeshes(_) => error,
+            error => StoreError::Failed(format!("{}: {error}", path.display())),
+        })
     }
 
     pub fn in_memory() -> Result<Self> {
@@ -99,10 +112,15 @@ impl Store {
 
     /// Several control planes can use the same database. `url`: `postgres://user:password@host/database`. `ca_pem`: encrypts the connection and
     /// accepts only a server with a certificate of this CA.
-    pub async fn connect(url: &str, ca_pem: Option<Vec<u8>>) -> Result<Self> {
+    pub async fn connect(url: &str, ca_pem: Option<Vec<u8>>, old_meshes: OldMeshes) -> Result<Self> {
         let target = postgres::Target::new(url, ca_pem)?;
-        run(move || Ok(Self::new(schema::open_postgres(target.clone())?, Connection::Postgres(Box::new(postgres::Postgres::new(target))))))
-            .await
+        run(move || {
+            Ok(Self::new(
+                schema::open_postgres(target.clone(), old_meshes)?,
+                Connection::Postgres(Box::new(postgres::Postgres::new(target))),
+            ))
+        })
+        .await
     }
 
     fn new(writer: Connection, reader: Connection) -> Self {
@@ -142,5 +160,5 @@ fn new_process() -> i64 {
 }
 
 async fn run<T: Send + 'static>(work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
-    tokio::task::spawn_blocking(work).await.map_err(|error| StoreError::Failed(error.to_string()))?
+    blocking::spawn(work).await.map_err(|error| StoreError::Failed(error.to_string()))?
 }

@@ -5,6 +5,7 @@ use super::value::{Result, Row, values, word};
 use super::{Store, StoreError, VISIBLE, has_label};
 use crate::rollout::{NAMED_MESHES, Progress, RolloutState, Target, TargetState, waves};
 use serde::{Deserialize, Serialize};
+use spalla_broker::blocking;
 use spalla_service::uplink::packed_body::{PLAIN_LEN_MAX, pack, unpack};
 use spalla_shared::time::Timestamp;
 
@@ -65,7 +66,7 @@ pub struct NewRollout {
     /// YAML documents, as for `spalla apply`.
     pub documents: String,
     pub reason: String,
-    /// Of the organisation: that of release 0.1.0, then a blank and the full one, if there is one. Empty if the change is not signed.
+    /// Of the organisation, after a blank. In older rows, a signature that no gateway accepts any more precedes that. Empty: not signed.
     pub signature: String,
     pub soak_ms: u64,
 }
@@ -258,7 +259,7 @@ fn rollout(row: &Row) -> Rollout {
 
 /// Packs or unpacks on a thread of its own, which holds no connection to the database.
 async fn convert<T: Send + 'static>(work: impl FnOnce() -> std::io::Result<T> + Send + 'static) -> Result<T> {
-    let converted = tokio::task::spawn_blocking(work).await.map_err(std::io::Error::other).flatten();
+    let converted = blocking::spawn(work).await.map_err(std::io::Error::other).flatten();
     converted.map_err(|error| StoreError::Failed(format!("cannot convert the documents of a rollout: {error}")))
 }
 

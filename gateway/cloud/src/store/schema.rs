@@ -1,6 +1,7 @@
 //! The tables, and how a database is opened.
 
 use super::StoreError;
+use super::old_meshes::{self, OldMeshes};
 use super::postgres::{Postgres, Target};
 use super::sql::{Access, Connection};
 use super::value::{Result, values};
@@ -251,27 +252,30 @@ CREATE TABLE IF NOT EXISTS erasures (
 );
 ";
 
-pub fn open_file(path: &Path) -> Result<Connection> {
+pub fn open_file(path: &Path, old_meshes: OldMeshes) -> Result<Connection> {
     // Serialised by the mutex around the connection.
     let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_CREATE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
     let connection = rusqlite::Connection::open_with_flags(path, flags)?;
     connection.busy_timeout(BUSY_TIMEOUT)?;
     connection.pragma_update(None, "journal_mode", "WAL")?;
-    open_sqlite(connection)
+    open_sqlite(connection, old_meshes)
 }
 
 pub fn in_memory() -> Result<Connection> {
-    open_sqlite(rusqlite::Connection::open_in_memory()?)
+    open_sqlite(rusqlite::Connection::open_in_memory()?, OldMeshes::Refuse)
 }
 
-fn open_sqlite(connection: rusqlite::Connection) -> Result<Connection> {
+fn open_sqlite(connection: rusqlite::Connection, old_meshes: OldMeshes) -> Result<Connection> {
     // An event that was acknowledged is deleted in the building, so it must survive a power failure here.
     connection.pragma_update(None, "synchronous", "FULL")?;
     // Overwrites deleted rows where that costs no further write.
     connection.execute_batch("PRAGMA secure_delete = FAST")?;
     connection.set_prepared_statement_cache_capacity(256);
     let mut connection = Connection::Sqlite(connection);
-    connection.transaction(Access::Write, |connection| upgrade(connection, "INTEGER PRIMARY KEY", "BLOB"))?;
+    connection.transaction(Access::Write, |connection| {
+        upgrade(connection, "INTEGER PRIMARY KEY", "BLOB")?;
+        old_meshes::check(connection, old_meshes)
+    })?;
     Ok(connection)
 }
 
@@ -292,12 +296,13 @@ pub(super) fn upgrade_from_release(connection: &mut Connection, rows: &str) -> R
 }
 
 /// Must be called in a blocking task.
-pub fn open_postgres(target: Target) -> Result<Connection> {
+pub fn open_postgres(target: Target, old_meshes: OldMeshes) -> Result<Connection> {
     let mut connection = Connection::Postgres(Box::new(Postgres::new(target)));
     connection.transaction(Access::Write, |connection| {
         connection.query("SELECT CAST(pg_advisory_xact_lock($1) AS TEXT)", &values![ADVISORY_LOCK])?;
         connection.batch("CREATE SCHEMA IF NOT EXISTS spalla")?;
-        upgrade(connection, "BIGINT GENERATED ALWAYS AS IDENTITY PRIMARY KEY", "BYTEA")
+        upgrade(connection, "BIGINT GENERATED ALWAYS AS IDENTITY PRIMARY KEY", "BYTEA")?;
+        old_meshes::check(connection, old_meshes)
     })?;
     Ok(connection)
 }
@@ -333,8 +338,35 @@ mod tests {
         let rows = "CREATE TABLE spalla_cloud (version BIGINT NOT NULL); INSERT INTO spalla_cloud VALUES (1); \
             INSERT INTO lockdown_buildings VALUES (1, 2, 'locked', 5000, '', 0)";
         old.execute_batch(rows).unwrap();
-        let row =
-            open_sqlite(old).unwrap().query_one("SELECT asked_until, version FROM lockdown_buildings, spalla_cloud", &[]).unwrap().unwrap();
+        let row = open_sqlite(old, OldMeshes::Refuse)
+            .unwrap()
+            .query_one("SELECT asked_until, version FROM lockdown_buildings, spalla_cloud", &[])
+            .unwrap()
+            .unwrap();
         assert_eq!((row.number(0), row.number(1)), (5_000, VERSIONS.len() as i64));
+    }
+
+    #[test]
+    fn an_old_mesh_refuses_the_first_start_only_and_nothing_changes() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("cloud.db");
+        let old = rusqlite::Connection::open(&path).unwrap();
+        old.execute_batch(&FIRST.replace(" ID,", " INTEGER PRIMARY KEY,").replace(" BYTES", " BLOB")).unwrap();
+        let rows = "CREATE TABLE spalla_cloud (version BIGINT NOT NULL); INSERT INTO spalla_cloud VALUES (1); \
+            INSERT INTO meshes (organisation, name, revoked_at) VALUES ('acme', 'campus', NULL), ('acme', 'sold', 7), ('acme', 'new', NULL); \
+            INSERT INTO buildings (mesh, site) VALUES (1, 'hq'), (2, 'hq'), (3, 'hq'); \
+            INSERT INTO gateways VALUES (1, 1, 1, 0, 0, '0.2.0', 0), (2, 1, 0, 0, 0, '0.1.0', 0), (3, 1, 1, 0, 0, '0.3.0', 0)";
+        old.execute_batch(rows).unwrap();
+        let tables = || old.query_row("SELECT group_concat(sql) FROM sqlite_schema", [], |row| row.get::<_, String>(0)).unwrap();
+        let before = tables();
+
+        for _start in 0..2 {
+            let Err(StoreError::OldMeshes(named)) = open_file(&path, OldMeshes::Refuse) else { panic!("the upgrade is not refused") };
+            assert_eq!(named, "acme/campus (0.2.0)");
+            assert_eq!(tables(), before);
+        }
+        open_file(&path, OldMeshes::Accept).unwrap();
+        assert_ne!(tables(), before);
+        open_file(&path, OldMeshes::Refuse).expect("the old mesh no longer keeps it from starting");
     }
 }

@@ -17,8 +17,6 @@ pub const MESH_SILENT: &str = "spalla.mesh.silent";
 const PATIENCE_MS: u64 = 20_000;
 /// After a start of the control plane, gateways return within this time: they try every 30 seconds at the latest.
 const RETURN_TIME_MS: u64 = 40_000;
-/// Gateways up to release 0.2.0 try every five minutes.
-const OLD_RETURN_TIME_MS: u64 = 6 * 60_000;
 /// The other buildings of a mesh report a silent one too, with this type of event and this beginning of its subject.
 const PROBLEM_RAISED: &str = "spalla.problem.raised";
 const SEEN_BY_OTHERS: &str = "building-silent/";
@@ -30,8 +28,6 @@ struct Contact {
     is_silent: bool,
     /// When one of its gateways has last connected or disconnected.
     changed_at: Timestamp,
-    /// Its summary has no list of problems, so it runs release 0.2.0 or an earlier one.
-    is_old: bool,
 }
 
 impl Store {
@@ -76,9 +72,8 @@ pub fn is_raised_here(connection: &mut Connection, mesh: i64, building: i64, eve
 /// The buildings of one mesh that are to have an alarm, each with the beginning of its silence.
 fn select_silences(contacts: &[Contact], is_raised: impl Fn(i64) -> bool, started_at: Timestamp, now: Timestamp) -> Vec<(i64, Timestamp)> {
     let has_lasted = |contact: &Contact| now.since(contact.changed_at) >= PATIENCE_MS;
-    let could_return = |contact: &Contact| now.since(started_at) >= if contact.is_old { OLD_RETURN_TIME_MS } else { RETURN_TIME_MS };
-    let is_due =
-        |contact: &&Contact| contact.is_silent && has_lasted(contact) && (contact.changed_at > started_at || could_return(contact));
+    let could_return = now.since(started_at) >= RETURN_TIME_MS;
+    let is_due = |contact: &&Contact| contact.is_silent && has_lasted(contact) && (contact.changed_at > started_at || could_return);
     let silent = || contacts.iter().filter(|contact| contact.is_silent);
     let known = silent().filter(|contact| is_raised(contact.building));
     let mut silences: Vec<(i64, Timestamp)> = known.map(|contact| (contact.building, contact.changed_at)).collect();
@@ -98,20 +93,14 @@ fn select_silences(contacts: &[Contact], is_raised: impl Fn(i64) -> bool, starte
 
 /// By mesh. One whose login was revoked is silent on purpose.
 fn read_contacts(connection: &mut Connection, now: Timestamp) -> Result<BTreeMap<i64, Vec<Contact>>> {
-    let sql = "SELECT mesh, buildings.id, summary_received_at, max(online), max(changed_at), \
-        CASE WHEN buildings.summary NOT LIKE '%\"problems\":[%' THEN 1 ELSE 0 END FROM buildings \
+    let sql = "SELECT mesh, buildings.id, summary_received_at, max(online), max(changed_at) FROM buildings \
         JOIN gateways ON gateways.building = buildings.id JOIN meshes ON meshes.id = buildings.mesh \
         WHERE password IS NOT NULL OR revoked_at IS NULL GROUP BY mesh, buildings.id, summary_received_at";
     let mut contacts: BTreeMap<i64, Vec<Contact>> = BTreeMap::new();
     for row in connection.query(sql, &[])? {
         let changed_at = Timestamp(row.number(4));
         let is_silent = row.number(3) == 0 && fleet::Connection::after_loss(changed_at, row.time(2), now) == fleet::Connection::Unreachable;
-        contacts.entry(row.number(0)).or_default().push(Contact {
-            building: row.number(1),
-            is_silent,
-            changed_at,
-            is_old: row.number(5) == 1,
-        });
+        contacts.entry(row.number(0)).or_default().push(Contact { building: row.number(1), is_silent, changed_at });
     }
     Ok(contacts)
 }

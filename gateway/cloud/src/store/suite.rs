@@ -44,7 +44,7 @@ async fn postgres(server: &str) -> Store {
     for statement in ["DROP DATABASE IF EXISTS", "CREATE DATABASE"] {
         client.batch_execute(&format!("{statement} {database}")).await.expect("is allowed");
     }
-    Store::connect(&format!("{server} dbname={database}"), None).await.expect("opens")
+    Store::connect(&format!("{server} dbname={database}"), None, OldMeshes::Refuse).await.expect("opens")
 }
 
 fn group(site: Option<&str>) -> GroupName {

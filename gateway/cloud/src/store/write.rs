@@ -28,7 +28,7 @@ const INCARNATIONS_MAX: i64 = 16;
 const ROWS_MAX: usize = 64;
 
 const EVENT_COLUMNS: usize = 11;
-/// Visitor flows emit it. Only in release 0.1.0 is there no audit record of the same arrival.
+/// Visitor flows emit it. An audit record reports the same arrival.
 const ARRIVED: &str = "spalla.visit.arrived";
 
 /// The numbers of meshes and buildings in the database.
@@ -197,7 +197,6 @@ impl Writer<'_> {
         let (origin, figure, happened_at) = match happening {
             Some(Happening { origin, figure, at, .. }) => (origin, figure, at),
             None if event.kind != ARRIVED => (Origin::Original, None, event.at),
-            None if self.has_release_0_1(mesh)? => (Origin::Original, Some(Figure::Visitors), event.at),
             None => (Origin::Copy, None, event.at),
         };
         self.events.push(NewEvent {
@@ -223,12 +222,6 @@ impl Writer<'_> {
             }
         }
         Ok(())
-    }
-
-    fn has_release_0_1(&mut self, mesh: i64) -> Result<bool> {
-        let sql =
-            "SELECT node FROM gateways JOIN buildings ON buildings.id = building WHERE mesh = $1 AND online = 1 AND version LIKE '0.1.%'";
-        Ok(self.connection.query_one(sql, &values![mesh])?.is_some())
     }
 
     fn count(&mut self, mesh: i64, building: i64, at: Timestamp, received_at: Timestamp, usage: Usage) {

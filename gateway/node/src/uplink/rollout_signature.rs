@@ -1,13 +1,9 @@
 //! Signatures of configuration changes. The organisation signs with a key that the control plane does not have, so a control plane that was taken
 //! over cannot change the rules of a building.
 //!
-//! | signature | form | covers |
-//! |---|---|---|
-//! | full | `{valid until}.{meshes, or *}.{Ed25519 signature}` | organisation, meshes, time, reason, documents |
-//! | of release 0.1.0 | `{valid until}.{Ed25519 signature}` | organisation, time, documents: it is for all meshes |
-//!
-//! Times are milliseconds since 1970, signatures hex. What a signature does not cover has no effect: the request that is carried out is built
-//! from the signed parts, so leaving out the full signature gains nothing.
+//! A signature is `{valid until}.{meshes, or *}.{Ed25519 signature}`, and covers the organisation, the meshes, the time, the reason and the
+//! documents. Times are milliseconds since 1970, signatures hex. What a signature does not cover has no effect: the request that is carried
+//! out is built from the signed parts.
 
 use ed25519_dalek::{Signature, VerifyingKey};
 use ed25519_dalek::{Signer, SigningKey};
@@ -29,26 +25,17 @@ pub struct SignedChange<'a> {
     pub documents: &'a str,
 }
 
-pub struct Signatures {
-    pub full: String,
-    /// For gateways and control planes of release 0.1.0. `None` for a change of some meshes, because it would be valid in all.
-    pub released: Option<String>,
-}
-
-pub fn sign(key: &SigningKey, change: &SignedChange, now: Timestamp) -> Signatures {
+pub fn sign(key: &SigningKey, change: &SignedChange, now: Timestamp) -> String {
     let SignedChange { organisation, meshes, reason, documents } = change;
     let (until, named) = (now.plus(VALID_MS).millis(), if meshes.is_empty() { ALL_MESHES.into() } else { meshes.join(",") });
-    let sign = |message: String| hex::encode(key.sign(message.as_bytes()).to_bytes());
-    Signatures {
-        full: format!("{until}.{named}.{}", sign(full_message(organisation, &named, until, reason, documents))),
-        released: meshes.is_empty().then(|| format!("{until}.{}", sign(released_message(organisation, until, documents)))),
-    }
+    let signature = key.sign(full_message(organisation, &named, until, reason, documents).as_bytes());
+    format!("{until}.{named}.{}", hex::encode(signature.to_bytes()))
 }
 
 /// Returns the path and query with which to carry out the request. `keys`: public keys of the organisation, hex; one of them must have signed.
 /// The error says what is wrong.
 pub fn verify(keys: &[String], request: &CloudRequest, organisation: &str, mesh: &str, now: Timestamp) -> Result<String, &'static str> {
-    let signed = request.full_signature.as_ref().or(request.signature.as_ref());
+    let signed = request.full_signature.as_ref();
     let (query, (until, rest)) = request.path.strip_prefix("/apply?").zip(signed.and_then(|text| text.split_once('.'))).ok_or(UNSIGNED)?;
     let (mut is_dry_run, mut reason) = (false, String::new());
     for (name, value) in form_urlencoded::parse(query.as_bytes()) {
@@ -59,13 +46,8 @@ pub fn verify(keys: &[String], request: &CloudRequest, organisation: &str, mesh:
         }
     }
     let until: i64 = until.parse().map_err(|_| "the signature has no valid time")?;
-    let (meshes, signature, message) = if request.full_signature.is_some() {
-        let (meshes, signature) = rest.rsplit_once('.').ok_or("the signature names no meshes")?;
-        (meshes, signature, full_message(organisation, meshes, until, &reason, &request.body))
-    } else {
-        reason.clear();
-        (ALL_MESHES, rest, released_message(organisation, until, &request.body))
-    };
+    let (meshes, signature) = rest.rsplit_once('.').ok_or("the signature names no meshes")?;
+    let message = full_message(organisation, meshes, until, &reason, &request.body);
     let signature = decode(signature).map(|bytes| Signature::from_bytes(&bytes)).ok_or("the signature is not 128 hex digits")?;
     let is_signed = |key: &String| {
         let key = decode(key).and_then(|bytes| VerifyingKey::from_bytes(&bytes).ok());
@@ -97,10 +79,6 @@ fn full_message(organisation: &str, meshes: &str, until: i64, reason: &str, docu
     format!("spalla rollout\n{}\n{documents}", json!([organisation, meshes, until, reason]))
 }
 
-fn released_message(organisation: &str, until: i64, documents: &str) -> String {
-    format!("spalla configuration\n{organisation}\n{until}\n{documents}")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -114,8 +92,8 @@ mod tests {
 
     fn request(meshes: &[String]) -> CloudRequest {
         let change = SignedChange { organisation: "acme", meshes, reason: "New hours", documents: "kind: role" };
-        let Signatures { full, released } = sign(&SigningKey::from_bytes(&[1; 32]), &change, NOW);
-        CloudRequest { path: PATH.into(), body: "kind: role".into(), signature: released, full_signature: Some(full), ..Default::default() }
+        let full = sign(&SigningKey::from_bytes(&[1; 32]), &change, NOW);
+        CloudRequest { path: PATH.into(), body: "kind: role".into(), full_signature: Some(full), ..Default::default() }
     }
 
     fn check(request: &CloudRequest) -> Result<String, &'static str> {
@@ -125,27 +103,23 @@ mod tests {
     #[test]
     fn nothing_that_has_an_effect_can_be_changed() {
         let full = request(&[]);
-        let released = CloudRequest { full_signature: None, ..full.clone() };
         assert_eq!(check(&full).as_deref(), Ok(PATH));
-        assert_eq!(check(&released).as_deref(), Ok("/apply?dry_run=false&reason="), "its reason is not signed");
         assert!(check(&CloudRequest { path: "/apply?reason=Other".into(), ..full.clone() }).is_err());
         let later = |text: &Option<String>| text.as_ref().map(|text| text.replacen(|digit: char| digit.is_ascii_digit(), "9", 1));
-        for signed in [full, released] {
-            let changed = [
-                CloudRequest { body: "kind: roles".into(), ..signed.clone() },
-                CloudRequest { path: format!("{PATH}&override=now"), ..signed.clone() },
-                CloudRequest { path: format!("{PATH}&%6Fverride=now"), ..signed.clone() },
-                CloudRequest { path: "/tokens?".into(), ..signed.clone() },
-                CloudRequest { signature: later(&signed.signature), full_signature: later(&signed.full_signature), ..signed.clone() },
-                CloudRequest { signature: None, full_signature: None, ..signed.clone() },
-            ];
-            for request in changed {
-                assert!(check(&request).is_err(), "{request:?}");
-            }
-            assert!(verify(&[public(1)], &signed, "other", "campus", NOW).is_err());
-            assert!(verify(&[public(2)], &signed, "acme", "campus", NOW).is_err());
-            assert!(verify(&[public(1)], &signed, "acme", "campus", NOW.plus(VALID_MS)).is_err_and(|why| why.contains("expired")));
+        let changed = [
+            CloudRequest { body: "kind: roles".into(), ..full.clone() },
+            CloudRequest { path: format!("{PATH}&override=now"), ..full.clone() },
+            CloudRequest { path: format!("{PATH}&%6Fverride=now"), ..full.clone() },
+            CloudRequest { path: "/tokens?".into(), ..full.clone() },
+            CloudRequest { full_signature: later(&full.full_signature), ..full.clone() },
+            CloudRequest { full_signature: None, ..full.clone() },
+        ];
+        for request in changed {
+            assert!(check(&request).is_err(), "{request:?}");
         }
+        assert!(verify(&[public(1)], &full, "other", "campus", NOW).is_err());
+        assert!(verify(&[public(2)], &full, "acme", "campus", NOW).is_err());
+        assert!(verify(&[public(1)], &full, "acme", "campus", NOW.plus(VALID_MS)).is_err_and(|why| why.contains("expired")));
         assert!(is_public_key(&public(1)) && !is_public_key("12"));
     }
 
@@ -154,7 +128,6 @@ mod tests {
         assert!(check(&request(&["lab".into(), "campus".into()])).is_ok());
         let other = request(&["lab".into()]);
         assert!(check(&other).is_err_and(|why| why.contains("other meshes")));
-        assert_eq!(other.signature, None);
         for meshes in [".campus.", ".*."] {
             let full_signature = other.full_signature.as_ref().map(|text| text.replace(".lab.", meshes));
             assert!(check(&CloudRequest { full_signature, ..other.clone() }).is_err(), "{meshes}");

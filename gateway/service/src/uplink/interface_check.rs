@@ -73,7 +73,6 @@ mod tests {
             content_type: text("application/yaml"),
             body: text("kind: role"),
             nonce: Some(text("n")),
-            signature: Some(text("s")),
             full_signature: Some(text("f")),
             is_responder: true,
             upload: Some(spalla_shared::cloud_messages::Upload { id: text("u"), offset: 4, is_complete: true }),

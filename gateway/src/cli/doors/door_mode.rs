@@ -184,7 +184,7 @@ fn print_mode(kind: &str, mode: &ModeInForce) {
 /// The flow would end nothing, and report no error.
 async fn check_is_in_force(client: &Client, LockdownArgs { site, area, .. }: &LockdownArgs) -> Result<()> {
     let query = DoorModeQuery { limit: Some(1), ..DoorModeQuery::default() };
-    // An older gateway has no such list, and must still end its lockdown.
+    // If the list cannot be read, the lockdown must still end.
     let lockdowns =
         client.call(ShowDoorModes { site: site.clone(), query }).await.map(|list| list.data.modes.lockdowns).unwrap_or_default();
     if lockdowns.is_empty() || lockdowns.iter().any(|lockdown| lockdown.area == *area && lockdown.plan.is_none()) {

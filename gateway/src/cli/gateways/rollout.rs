@@ -3,7 +3,6 @@
 use crate::cli::client::{Client, Connection};
 use crate::cli::documents::Documents;
 use crate::cli::output::{self, outln};
-use crate::cli::text_file;
 use anyhow::{Context, Result, bail};
 use ed25519_dalek::SigningKey;
 use serde_json::json;
@@ -11,6 +10,7 @@ use spalla_broker::clock::wall_now;
 use spalla_cloud::endpoints::rollouts::{ListRollouts, RolloutRequest, RolloutRow, StartRollout};
 use spalla_cloud::rollout::{NAMED_MESHES, RolloutState};
 use spalla_node::uplink::rollout_signature::{self, SignedChange};
+use spalla_shared::text_file;
 use spalla_shared::topic::{NAME_RULE, is_name};
 use std::fs::OpenOptions;
 use std::io::Write;
@@ -29,7 +29,7 @@ pub struct RolloutArgs {
     /// The organisation whose meshes get the change.
     #[arg(long, value_name = "NAME")]
     organisation: String,
-    /// Only this mesh. May be repeated. The signature is then valid in no other mesh, and not at gateways of release 0.1.0.
+    /// Only this mesh. May be repeated. The signature is then valid in no other mesh.
     #[arg(long = "mesh", value_name = "NAME")]
     meshes: Vec<String>,
     /// What the change is for.
@@ -56,9 +56,9 @@ pub async fn run(connection: &Connection, args: RolloutArgs, json: bool) -> Resu
     }
     let change = SignedChange { organisation: &organisation, meshes: &meshes, reason: &reason, documents: &documents.text };
     let signed = args.key.as_deref().map(read_key).transpose()?.map(|key| rollout_signature::sign(&key, &change, wall_now()));
-    let (signature, full_signature) = signed.map(|signed| (signed.released.unwrap_or_default(), signed.full)).unwrap_or_default();
+    let full_signature = signed.unwrap_or_default();
     let label = if meshes.is_empty() { String::new() } else { format!("{NAMED_MESHES}{}", meshes.join(",")) };
-    let body = RolloutRequest { organisation, label, documents: documents.text.clone(), reason, signature, full_signature, soak_minutes };
+    let body = RolloutRequest { organisation, label, documents: documents.text.clone(), reason, full_signature, soak_minutes };
     let id = documents.send(&client, StartRollout { body }).await?.data.id;
     if args.detach {
         if json {

@@ -2,14 +2,13 @@
 
 use crate::cli::client::Client;
 use crate::cli::doors::emergency;
-use crate::cli::error::CliError;
 use crate::cli::output::{self, cell, outln};
 use anyhow::Result;
 use spalla_api::access::emergencies::{EmergencyRow, ListEmergencies};
 use spalla_api::mesh::members::ShowMeshStatus;
 use spalla_api::mesh::problems::ListProblems;
 use spalla_api::mesh::status::{GatewayStatus, GroupSummary, ShowGatewayStatus};
-use spalla_api::{ErrorCode, Read, Time};
+use spalla_api::{Read, Time};
 use spalla_shared::health::Problem;
 use std::process::ExitCode;
 
@@ -17,17 +16,17 @@ use std::process::ExitCode;
 struct StatusWithProblems<'a> {
     #[serde(flatten)]
     status: &'a Read<GatewayStatus>,
-    problems: Option<&'a [Problem]>,
-    emergencies: Option<&'a [EmergencyRow]>,
+    problems: &'a [Problem],
+    emergencies: &'a [EmergencyRow],
 }
 
 pub async fn run(client: &Client, json: bool) -> Result<ExitCode> {
     let body = client.call(ShowGatewayStatus {}).await?;
     output::warn_if_stale(&body.freshness);
-    let problems = if_supported(client.call(ListProblems {}).await)?;
-    let emergencies = if_supported(client.call(ListEmergencies {}).await)?;
+    let problems = client.call(ListProblems {}).await?.data;
+    let emergencies = client.call(ListEmergencies {}).await?.data;
     if json {
-        output::json(&StatusWithProblems { status: &body, problems: problems.as_deref(), emergencies: emergencies.as_deref() });
+        output::json(&StatusWithProblems { status: &body, problems: &problems, emergencies: &emergencies });
         return Ok(ExitCode::SUCCESS);
     }
     let data = &body.data;
@@ -68,29 +67,19 @@ pub async fn run(client: &Client, json: bool) -> Result<ExitCode> {
     );
     print_groups(&data.groups);
     crate::cli::gateways::spares::print_survival(&client.call(ShowMeshStatus {}).await?.data.survival);
-    print_problems(problems.as_deref());
-    for in_force in emergencies.iter().flatten() {
+    print_problems(&problems);
+    for in_force in &emergencies {
         outln!("EMERGENCY: {}", emergency::describe(in_force));
     }
     Ok(ExitCode::SUCCESS)
 }
 
-/// `None` for a gateway of an older release.
-fn if_supported<T>(response: Result<Read<T>>) -> Result<Option<T>> {
-    match response {
-        Ok(list) => Ok(Some(list.data)),
-        Err(error) if error.downcast_ref::<CliError>().is_some_and(|error| error.code() == ErrorCode::NotFound) => Ok(None),
-        Err(error) => Err(error),
-    }
-}
-
-fn print_problems(problems: Option<&[Problem]>) {
+fn print_problems(problems: &[Problem]) {
     match problems {
-        None => outln!("problems: not known, because this gateway runs an older release; see `spalla mesh status`"),
-        Some([]) => outln!("problems: none"),
-        Some(all) => outln!("problems: {}", all.len()),
+        [] => outln!("problems: none"),
+        all => outln!("problems: {}", all.len()),
     }
-    for problem in problems.unwrap_or_default() {
+    for problem in problems {
         outln!("{}: {} (since {})", problem.severity.as_str(), cell(&problem.text), output::format_time(&Time(problem.since)));
         outln!("  {}", cell(&problem.next_step));
     }

@@ -137,7 +137,7 @@ enum AnyCaller {
 
 pub async fn whoami(client: &Client, json: bool) -> Result<ExitCode> {
     if json {
-        // As it was sent: the types would add defaults for what an older gateway does not report.
+        // As it was sent, because a gateway and a control plane answer with different types.
         output::json(&client.call_as::<Data<Value>>(WhoAmI {}).await?.data);
         return Ok(ExitCode::SUCCESS);
     }

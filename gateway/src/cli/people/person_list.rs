@@ -21,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::process::ExitCode;
 
-/// People in one request, if the mesh cannot take all at once, as with gateways of release 0.1.0.
+/// People in one request, if the mesh cannot take all at once.
 const BATCH_LEN: usize = 500;
 /// People who are named because they are missing, although nothing happens to them.
 const MISSING_NAMED_MAX: usize = 20;
@@ -170,7 +170,7 @@ async fn plan(
     marked_rows: Option<MarkedRows>,
 ) -> Result<Plan> {
     if prunes && declared.people_of_systems.is_none() {
-        bail!(CliError::new(ErrorCode::Unsupported, "--prune needs the permission `people`, and a gateway newer than 0.1.0"));
+        bail!(CliError::new(ErrorCode::Unsupported, "--prune needs the permission `people`"));
     }
     let (mut roles, mut groups) = (Names::default(), Names::default());
     let has_values = |field| sheet.rows.iter().filter_map(|row| sheet.row(row)).any(|row| row.cell(field).is_some());

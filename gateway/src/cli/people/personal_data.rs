@@ -90,7 +90,7 @@ pub async fn erase(client: &Client, person: &str, also: &[String], yes: bool, js
         output::json(data);
         return Ok(ExitCode::SUCCESS);
     }
-    data.erased.iter().for_each(print_preview);
+    print_preview(&data.erased);
     outln!("erased; records now name {}. The gateways change their files in the next minutes", cell(&data.pseudonym));
     outln!("Next: make a backup with `spalla backup` and keep it with the older ones: a restore then erases this person from them, too.");
     Ok(ExitCode::SUCCESS)

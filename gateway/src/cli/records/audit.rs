@@ -169,11 +169,7 @@ pub fn run(connection: &Connection, command: AuditCommand, json: bool) -> Result
         }
         AuditCommand::Verify { file: Some(file), group } => print_verification(&verify_file(&file, group.as_deref())?, json),
         AuditCommand::Verify { file: None, group } => with_gateway(connection, async |client| {
-            let asked = GroupId::new(group.as_deref().unwrap_or("mesh"));
-            let mut found = client.call(VerifyAudit { query: GroupQuery { group, site: None } }).await?.data;
-            // A gateway of an earlier release verifies one trail, and does not name it.
-            let (AuditVerification::Verified { group, .. } | AuditVerification::Broken { group, .. }) = &mut found;
-            group.get_or_insert(asked);
+            let found = client.call(VerifyAudit { query: GroupQuery { group, site: None } }).await?.data;
             print_verification(&found, json)
         }),
     }

@@ -55,17 +55,16 @@ pub async fn run(client: &Client, command: ChangeCommand, json: bool) -> Result<
 fn show(change: &PendingChangeRow) {
     outln!("{} by {} at {}", cell(&change.title), cell(&change.by), cell(&change.at));
     outln!("reason: {}", cell(&change.reason));
-    if let Some(effect) = &change.effect {
-        if effect.is_outdated {
-            outln!("it can no longer be approved, because something has changed since; reject it, and have it proposed again");
-        }
-        if !effect.gains.is_empty() {
-            outln!("after this change:");
-        }
-        effect.gains.iter().for_each(|gain| outln!("  {}", cell(&gain.text)));
-        if effect.gains_total > effect.gains.len() {
-            outln!("  and {} more", effect.gains_total - effect.gains.len());
-        }
+    let effect = &change.effect;
+    if effect.is_outdated {
+        outln!("it can no longer be approved, because something has changed since; reject it, and have it proposed again");
+    }
+    if !effect.gains.is_empty() {
+        outln!("after this change:");
+    }
+    effect.gains.iter().for_each(|gain| outln!("  {}", cell(&gain.text)));
+    if effect.gains_total > effect.gains.len() {
+        outln!("  and {} more", effect.gains_total - effect.gains.len());
     }
     for resource in &change.resources {
         outln!("{} {}", cell(&resource.kind), cell(&resource.name));

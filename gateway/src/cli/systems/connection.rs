@@ -227,7 +227,7 @@ async fn add(client: &Client, args: &AddArgs, json: bool) -> Result<ExitCode> {
         "filters": object("filter", &args.filters)?, "secret_expires": args.secret_expires, "certificate_sha256": args.certificate_sha256,
         "certificate_authority": args.certificate_authority, "client_certificate": args.client_certificate,
     });
-    // An older gateway refuses keys that it does not know, also empty ones.
+    // Options that were not given stay out of the declaration.
     connection.as_object_mut().into_iter().for_each(|keys| keys.retain(|_, value| !value.is_null() && *value != json!({})));
     let login = choose_login(client, &connector, args).await?;
     if login.authentication.is_some() {

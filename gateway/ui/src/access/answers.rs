@@ -8,8 +8,8 @@ use crate::people::person_suggestions::Suggestions;
 use crate::words::times;
 use crate::{PageError, Ui};
 use axum::Router;
-use axum::extract::{Path, Query, RawQuery};
-use axum::response::{Redirect, Response};
+use axum::extract::{Path, Query};
+use axum::response::Response;
 use axum::routing::get;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -31,7 +31,6 @@ const EXCERPT_LEN: usize = 10;
 pub fn routes() -> Router<Ui> {
     Router::new()
         .route("/audit/passages", get(passages))
-        .route("/access/passages", get(redirect_to_passages))
         .route("/access/doors/{site}/{name}", get(people_of_door))
         .route("/access/people/{person}", get(doors_of_person))
 }
@@ -129,10 +128,6 @@ struct PassageFilter {
     from: String,
     until: String,
     after: Option<String>,
-}
-
-async fn redirect_to_passages(RawQuery(query): RawQuery) -> Redirect {
-    Redirect::to(&query.map_or_else(|| "/audit/passages".to_owned(), |query| format!("/audit/passages?{query}")))
 }
 
 async fn passages(client: Client, Query(mut filter): Query<PassageFilter>) -> Result<Response, PageError> {

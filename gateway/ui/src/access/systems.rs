@@ -20,11 +20,11 @@ pub fn routes() -> Router<Ui> {
     Router::new().route("/access/systems/{name}", get(show).post(compare)).route("/access/systems/{name}/levels", get(edit).post(save))
 }
 
-/// Null for an older gateway, and for whoever manages the people of single buildings.
+/// Null for whoever manages the people of single buildings.
 pub async fn of_person(client: &Client, person: &str) -> Result<Value, PageError> {
-    match client.call_if_served(ListSystemRecordsOfPerson { person: person.into() }).await {
+    match client.call(ListSystemRecordsOfPerson { person: person.into() }).await {
         Err(refusal) if refusal.status == 403 => Ok(Value::Null),
-        found => Ok(json!(found?.map(|found| found.data))),
+        found => Ok(json!(found?.data)),
     }
 }
 

@@ -25,7 +25,7 @@ pub fn routes() -> Router<Ui> {
     Router::new().route("/devices/{site}/{name}/test", post(test)).route("/devices/{site}/{name}/open", post(open))
 }
 
-/// `{curves, events, commands, tested, is_door}`. What the person cannot read, or an older gateway lacks, is null.
+/// `{curves, events, commands, tested, is_door}`. What the person cannot read is null.
 pub async fn read(client: &Client, site: &str, name: &str) -> Value {
     let id = format!("{site}/{name}");
     // A refused request would be recorded in the audit trail.

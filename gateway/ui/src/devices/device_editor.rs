@@ -71,7 +71,7 @@ fn change(device: &mut Map<String, Value>, form: &Fields) {
 }
 
 async fn type_of(client: &Client, profile: Option<&Value>) -> Result<Option<DeviceType>, PageError> {
-    let types = client.call_if_served(ListDeviceTypes { query: PageQuery::default() }).await?.map(|types| types.data).unwrap_or_default();
+    let types = client.call(ListDeviceTypes { query: PageQuery::default() }).await?.data;
     Ok(types.into_iter().find(|kind| profile.and_then(Value::as_str) == Some(kind.name.as_str())))
 }
 

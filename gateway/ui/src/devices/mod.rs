@@ -27,8 +27,6 @@ use spalla_api::devices::declared::{AddDevice, ChangeDeviceLogin, NewDevice, Sho
 use spalla_api::devices::installation::{DeviceType, ListDeviceTypes};
 use spalla_api::devices::list::{DeviceQuery, ListDevices};
 use spalla_api::devices::proposals::{AdmitDevice, AdmitRequest, ListDeviceProposals};
-use spalla_api::resources::apply::ListResources;
-use spalla_api::resources::library::{LibraryQuery, ListLibrary};
 use spalla_api::{ErrorCode, PageQuery};
 use spalla_shared::id::DeviceId;
 use spalla_shared::resource::Direction;
@@ -78,7 +76,7 @@ async fn list(client: Client, Query(query): Query<ListQuery>) -> Result<Response
     let proposals = client.call_optional(ListDeviceProposals { query: PageQuery::default() }).await;
     let proposals = proposals.map(|found| found.data).unwrap_or_default();
     let tests = device_activity::tests_by_profile(&client, &devices.data).await;
-    let types = client.call_if_served(ListDeviceTypes { query: PageQuery::default() }).await?.map(|types| types.data).unwrap_or_default();
+    let types = client.call(ListDeviceTypes { query: PageQuery::default() }).await?.data;
     let types: BTreeMap<String, DeviceType> = types.into_iter().map(|kind| (kind.name.clone(), kind)).collect();
     let doors = devices.data.iter().filter(|device| device.is_door);
     let door_states: BTreeMap<String, DoorState> = doors.map(|door| (door.id.to_string(), DoorState::of(door))).collect();
@@ -137,7 +135,7 @@ struct DeviceForm {
 }
 
 async fn chosen_type(client: &Client, form: &DeviceForm) -> Result<Option<DeviceType>, PageError> {
-    let types = client.call_if_served(ListDeviceTypes { query: PageQuery::default() }).await?.map(|types| types.data).unwrap_or_default();
+    let types = client.call(ListDeviceTypes { query: PageQuery::default() }).await?.data;
     Ok(types.into_iter().find(|kind| kind.name == form.profile))
 }
 
@@ -151,18 +149,9 @@ async fn parameters(client: &Client, kind: Option<&DeviceType>, form: &DeviceFor
 
 /// The titles of the profiles, by name.
 async fn profile_titles(client: &Client) -> Result<BTreeMap<String, String>, PageError> {
-    if let Some(types) = client.call_if_served(ListDeviceTypes { query: PageQuery::default() }).await? {
-        // Doors of other systems need the form for doors.
-        return Ok(types.data.into_iter().filter(|one| one.connections.is_none()).map(|one| (one.name, one.title)).collect());
-    }
-    // An older gateway lists its profiles only together with all people.
-    let query = LibraryQuery { kind: Some("profile".into()), ..LibraryQuery::default() };
-    let built_in = client.call_if_served(ListLibrary { query }).await?.map(|library| library.data).unwrap_or_default();
-    let declared = client.call(ListResources {}).await?.data.profiles;
-    // A profile of the mesh takes precedence over that of the library with the same name.
-    let mut titles: BTreeMap<String, String> = built_in.into_iter().map(|item| (item.name, item.title)).collect();
-    titles.extend(declared.into_iter().map(|profile| (profile.name, profile.title)));
-    Ok(titles)
+    let types = client.call(ListDeviceTypes { query: PageQuery::default() }).await?.data;
+    // Doors of other systems need the form for doors.
+    Ok(types.into_iter().filter(|one| one.connections.is_none()).map(|one| (one.name, one.title)).collect())
 }
 
 async fn new_page(client: &Client, form: &DeviceForm, problem: Option<Value>) -> Result<Response, PageError> {

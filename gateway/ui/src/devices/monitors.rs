@@ -38,7 +38,7 @@ struct Period {
 }
 
 async fn list(client: Client) -> Result<Response, PageError> {
-    let mut monitors = client.call_if_served(ListMonitors { query: PageQuery::default() }).await?.map(|page| page.data).unwrap_or_default();
+    let mut monitors = client.call(ListMonitors { query: PageQuery::default() }).await?.data;
     monitors.sort_by_cached_key(|monitor| (STATES.iter().position(|state| *state == monitor.state), monitor.title.to_lowercase()));
     let flow = client.call_optional(ShowLibraryItem { name: "spalla/excursion".into() }).await.ok().map(|found| found.data.item);
     let lacks_flow = flow.is_some_and(|flow| monitors.iter().any(|monitor| !flow.sites.contains(&monitor.site.to_string())));

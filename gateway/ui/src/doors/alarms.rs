@@ -1,6 +1,6 @@
 //! Alarms of devices: open work items of the flows with the tag `form: alarm`, and those that somebody has acknowledged.
 
-use crate::client::{Client, ROWS_PER_REQUEST};
+use crate::client::Client;
 use crate::error::ApiRefusal;
 use crate::{PageError, Ui, segment};
 use axum::Router;
@@ -14,7 +14,7 @@ use spalla_api::devices::alarms::{AlarmStep, HandleAlarm, ListOpenAlarms, OpenAl
 use spalla_api::devices::list::{DeviceQuery, DeviceRow, ListDevices};
 use spalla_api::flows::instances::{InstanceItem, InstanceQuery, ListInstances};
 use spalla_api::flows::versions::{FlowQuery, ListFlows};
-use spalla_api::flows::work_items::{CompleteWorkItem, ListWorkItems, ShowWorkItem, WorkItemCompletion, WorkItemQuery, WorkItemRow};
+use spalla_api::flows::work_items::{CompleteWorkItem, ShowWorkItem, WorkItemCompletion};
 use spalla_api::people::list::{ListPeople, PersonQuery};
 use spalla_shared::id::{DeviceId, WorkItemId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -43,16 +43,12 @@ pub struct OpenAlarms {
     /// Devices that are known to have an alarm.
     #[serde(skip)]
     devices: BTreeSet<DeviceId>,
-    #[serde(skip)]
-    is_of_older_gateway: bool,
 }
 
 impl OpenAlarms {
     pub async fn read(client: &Client, site: &str, door: Option<&DeviceRow>) -> Result<Self, ApiRefusal> {
         let query = OpenAlarmQuery { device: door.map(|door| door.id.to_string()), limit: Some(OPEN_MAX), after: None };
-        let Some(page) = client.call_if_served(ListOpenAlarms { site: site.into(), query }).await? else {
-            return Self::of_older_gateway(client, site, door).await;
-        };
+        let page = client.call(ListOpenAlarms { site: site.into(), query }).await?;
         let doors = page.data.iter().filter_map(|alarm| Some(DeviceId::new(&alarm.door.as_ref()?.id)));
         let devices = page.data.iter().filter_map(|alarm| alarm.device.clone()).chain(doors).collect();
         let chosen = page.data.first().map(|alarm| alarm.id.clone());
@@ -78,9 +74,8 @@ impl OpenAlarms {
         let Some(alarm) = all.shown.iter().find(|alarm| Some(&alarm.id) == wanted).or(all.shown.first()) else { return Ok(all) };
         all.chosen = Some(alarm.id.clone());
         // It may have ended meanwhile.
-        if alarm.may_answer == Some(true)
-            && let Some(site) = &alarm.site
-            && let Ok(details) = client.call_optional(ShowAlarm { site: site.to_string(), id: alarm.id.clone() }).await
+        if alarm.may_answer
+            && let Ok(details) = client.call_optional(ShowAlarm { site: alarm.site.to_string(), id: alarm.id.clone() }).await
         {
             all.colleagues = details.data.colleagues;
         }
@@ -102,60 +97,11 @@ impl OpenAlarms {
     pub fn is_at(&self, door: &DeviceRow) -> bool {
         door.open_alarms.map_or_else(|| with_contact(door).any(|id| self.devices.contains(id)), |count| count > 0)
     }
-
-    /// Release 0.1.0 has only the list of work items, oldest first.
-    async fn of_older_gateway(client: &Client, site: &str, door: Option<&DeviceRow>) -> Result<Self, ApiRefusal> {
-        let query =
-            WorkItemQuery { form: Some(FORM.into()), site: Some(site.into()), limit: Some(ROWS_PER_REQUEST), ..WorkItemQuery::default() };
-        let items = client.all(|after| ListWorkItems { query: WorkItemQuery { after, ..query.clone() } }).await?.data;
-        let mut alarms: Vec<OpenAlarm> = items.into_iter().rev().map(alarm_of).collect();
-        alarms.retain(|alarm| door.is_none_or(|door| with_contact(door).any(|id| alarm.device.as_ref() == Some(id))));
-        let devices = alarms.iter().filter_map(|alarm| alarm.device.clone()).collect();
-        let has_more = alarms.len() > OPEN_MAX;
-        alarms.sort_by_key(|alarm| std::cmp::Reverse(danger_to_life(alarm.alarm.as_deref())));
-        alarms.truncate(OPEN_MAX);
-        let ids = alarms.iter().filter_map(|alarm| Some(alarm.device.as_ref()?.as_str())).collect::<Vec<_>>().join(",");
-        let query = DeviceQuery { ids: Some(ids), limit: Some(OPEN_MAX), ..DeviceQuery::default() };
-        for device in client.call(ListDevices { query }).await?.data {
-            for alarm in alarms.iter_mut().filter(|alarm| alarm.device.as_ref() == Some(&device.id)) {
-                (alarm.title, alarm.watched_by) = (Some(device.title.clone()), device.watched_by.clone());
-            }
-        }
-        Ok(Self { shown: alarms, has_more, devices, is_of_older_gateway: true, ..Self::default() })
-    }
 }
 
 /// The contact of a door may report that it was forced.
 fn with_contact(door: &DeviceRow) -> impl Iterator<Item = &DeviceId> {
     door.contact.iter().chain([&door.id])
-}
-
-fn alarm_of(WorkItemRow { id, to, created_at: at, title: text, data, .. }: WorkItemRow) -> OpenAlarm {
-    let (alarm, device) = (data["alarm"].as_str().map(str::to_owned), data["device"].as_str().map(DeviceId::new));
-    OpenAlarm {
-        happened_at: None,
-        person: None,
-        id,
-        to,
-        may_answer: None,
-        at,
-        text,
-        alarm,
-        alarm_title: None,
-        device,
-        title: None,
-        watched_by: None,
-        site: None,
-        door: None,
-        zone: data["zone"].as_i64(),
-        repeats: 0,
-        repeated_at: None,
-        is_pass: false,
-        taken_by: None,
-        forwarded_to: None,
-        snoozed_until: None,
-        has_picture: false,
-    }
 }
 
 #[derive(Deserialize)]
@@ -170,31 +116,28 @@ async fn list(client: Client, Query(query): Query<ListQuery>) -> Result<Response
     let site = query.site.unwrap_or_else(|| me.site.to_string());
     let alarms = OpenAlarms::read(&client, &site, None).await?;
     let flows = client.call(ListFlows { query: FlowQuery { form: Some(FORM.into()), ..FlowQuery::default() } }).await?.data;
-    let flow = flows.into_iter().find(|flow| flow.current);
+    let has_flow = flows.iter().any(|flow| flow.current);
     let is_elsewhere = me.sites.iter().any(|known| known.name == site && !known.is_local);
-    let past = match &flow {
-        Some(flow) if !is_elsewhere => {
-            let query = InstanceQuery {
-                status: Some("finished".into()),
-                site: Some(site.clone()),
-                form: Some(FORM.into()),
-                // It ignores `form`.
-                flow: alarms.is_of_older_gateway.then(|| format!("{}/{}:", flow.namespace, flow.name)),
-                limit: Some(PAGE_LEN),
-                after: query.after,
-                ..InstanceQuery::default()
-            };
-            Some(client.call(ListInstances { query }).await?)
-        }
-        _ => None,
+    let past = if has_flow && !is_elsewhere {
+        let query = InstanceQuery {
+            status: Some("finished".into()),
+            site: Some(site.clone()),
+            form: Some(FORM.into()),
+            limit: Some(PAGE_LEN),
+            after: query.after,
+            ..InstanceQuery::default()
+        };
+        Some(client.call(ListInstances { query }).await?)
+    } else {
+        None
     };
     let ended = past.as_ref().map_or(&[][..], |past| &past.data);
     let (people, devices) = (people_in(&client, ended).await, devices_in(&client, &site, ended).await?);
-    let values = json!({ "site": site, "alarms": alarms, "past": past, "people": people, "devices": devices, "has_flow": flow.is_some() });
+    let values = json!({ "site": site, "alarms": alarms, "past": past, "people": people, "devices": devices, "has_flow": has_flow });
     client.page("pages/alarms.html", values).await
 }
 
-/// The names of those who have started or answered these instances, by actor. An older gateway provides none.
+/// The names of those who have started or answered these instances, by actor.
 pub async fn people_in(client: &Client, instances: &[InstanceItem]) -> BTreeMap<String, String> {
     let answerers = instances.iter().filter_map(|instance| instance.output.as_ref()?["by"].as_str());
     let actors = instances.iter().map(|instance| instance.started_by.as_str()).chain(answerers);
@@ -227,7 +170,7 @@ struct Building {
 /// One alarm with all that a guard can do, or the notice that it has ended.
 async fn show(client: Client, Path(id): Path<WorkItemId>, Query(Building { site }): Query<Building>) -> Result<Response, PageError> {
     let site = site.unwrap_or(client.me().await?.site.to_string());
-    let details = client.call_if_served(ShowAlarm { site: site.clone(), id }).await?.map(|details| details.data);
+    let details = client.call_if_found(ShowAlarm { site: site.clone(), id }).await?.map(|details| details.data);
     client.page("pages/alarm.html", json!({ "site": site, "details": details })).await
 }
 

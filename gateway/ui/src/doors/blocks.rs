@@ -17,9 +17,9 @@ pub fn routes() -> Router<Ui> {
     Router::new().route("/blocks", get(show).post(add)).route("/blocks/{id}/lift", post(lift))
 }
 
-/// For the page of a person. Null at a gateway that knows no blocks, and for somebody who may not see them.
+/// For the page of a person. Null for somebody who may not see them.
 pub(crate) async fn of_person(client: &Client, person: &str) -> Result<Value, PageError> {
-    match client.call_if_served(ListRevocations { person: person.into() }).await {
+    match client.call(ListRevocations { person: person.into() }).await {
         Ok(revocations) => Ok(json!(revocations)),
         Err(refusal) if refusal.status == 403 => Ok(Value::Null),
         Err(refusal) => Err(refusal.into()),
@@ -51,7 +51,7 @@ async fn show(client: Client, Query(query): Query<ListQuery>) -> Result<Response
 async fn page(client: &Client, query: &ListQuery, form: &BlockForm, refused: Option<VisitRefusal>) -> Result<Response, PageError> {
     let wanted = BlockQuery { search: given(&query.search), limit: None, after: query.after.clone() };
     let mut values = VisitRefusal::values(refused);
-    values["blocks"] = json!(client.call_if_served(ListBlocks { query: wanted }).await?);
+    values["blocks"] = json!(client.call(ListBlocks { query: wanted }).await?);
     // Without the permission to list people, the refusal stands alone.
     values["suggestions"] = json!(Suggestions::default().with_namesakes(client, &form.person).await.unwrap_or_default());
     (values["form"], values["search"]) = (json!(form), json!(query.search));

@@ -33,7 +33,7 @@ pub struct DoorModes {
 }
 
 impl DoorModes {
-    /// Empty at a gateway that is older, or has no replica of the building.
+    /// Empty at a gateway that has no replica of the building.
     pub async fn read(client: &Client, site: &str, doors: &[&str]) -> Result<Self, ApiRefusal> {
         let ids = Some(doors.join(",")).filter(|ids| !ids.is_empty());
         let query = DoorModeQuery { doors: ids, limit: Some(doors.len().max(1)), ..DoorModeQuery::default() };

@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-/// Each row gets `modes`, what its doors have confirmed, and `sought`. A control plane also shows the pages of earlier releases, which
-/// have only the other lists.
+/// Each row gets `modes`, what its doors have confirmed, and `sought`. What only the other lists report, such as the flow of a lockdown
+/// that has given no order to the doors, gets a row too.
 pub fn complete(me: &mut Value) {
     let mut rows = list(me, "emergencies").to_vec();
     for (site, kind, since) in in_other_lists(me) {
@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_emergencies_of_an_earlier_release_get_one_row_for_each_building() {
+    fn emergencies_that_only_other_lists_report_get_one_row_for_each_building() {
         let since = "2027-01-08T14:45:00Z";
         let mut me = json!({
             "permissions": ["view"], "sites": [{ "name": "hq", "title": "Head office" }],

@@ -49,7 +49,7 @@ async fn page(client: &Client, site: &str, reason: &str, refused: Value) -> Resu
     }
     let query = DoorModeQuery { limit: Some(1), ..DoorModeQuery::default() };
     let doors = client.call_optional(ShowDoorModes { site: site.into(), query }).await.ok().map(|list| list.data);
-    // Without them, as at an older gateway, the page still offers the lockdown.
+    // Without them, the page still offers the lockdown.
     let mut running = client.call_optional(ListEmergencies {}).await.map(|list| list.data).unwrap_or_default();
     let mut plans = client.call_optional(ListEmergencyPlans { site: site.into() }).await.map(|list| list.data).unwrap_or_default();
     running.retain(|one| one.site.as_str() == site);
@@ -124,7 +124,7 @@ async fn submit(client: Client, Form(form): Form<LockdownForm>) -> Result<Respon
     Ok(page)
 }
 
-/// The result, unless the gateway is too old to report it, and the attached flows that have not started.
+/// The result, if the gateway reports one, and the attached flows that have not started.
 type Changed = (Option<LockdownResult>, Vec<UnstartedFlow>);
 
 async fn change_plan(client: &Client, form: &LockdownForm, action: &str, plan: &str) -> Result<Changed, ApiRefusal> {

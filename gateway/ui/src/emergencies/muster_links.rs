@@ -38,7 +38,7 @@ async fn send(client: Client, Path(site): Path<String>, Form(body): Form<SafeMes
 
 /// Changes nothing: mail scanners open every link.
 async fn show(client: Client, Path(token): Path<String>) -> Result<Response, PageError> {
-    match client.call_if_served(ShowSafeLink { token }).await {
+    match client.call_if_found(ShowSafeLink { token }).await {
         Ok(link) => client.public_page("pages/safe.html", json!({ "link": link.map(|link| link.data) })).await,
         Err(refusal) => not_reached(&client, refusal, false).await,
     }
@@ -46,7 +46,7 @@ async fn show(client: Client, Path(token): Path<String>) -> Result<Response, Pag
 
 async fn answer(client: Client, Path(token): Path<String>, Form(body): Form<SafeAnswer>) -> Result<Response, PageError> {
     // The page that has the buttons shows the answer. That of the link says if it has ended.
-    match client.call_if_served(AnswerSafeLink { token: token.clone(), body }).await {
+    match client.call_if_found(AnswerSafeLink { token: token.clone(), body }).await {
         Ok(Some(_)) if !client.address.starts_with("/safe/") => Ok(Redirect::to(&client.address).into_response()),
         Ok(_) => Ok(Redirect::to(&format!("/safe/{}", segment(&token))).into_response()),
         Err(refusal) => not_reached(&client, refusal, true).await,

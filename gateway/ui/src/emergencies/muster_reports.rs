@@ -23,7 +23,7 @@ pub fn routes() -> Router<Ui> {
 }
 
 async fn list(client: Client, Path(site): Path<String>, Query(query): Query<PageQuery>) -> Result<Response, PageError> {
-    let reports = client.call_if_served(ListRollCallReports { site: site.clone(), query }).await?;
+    let reports = client.call_if_found(ListRollCallReports { site: site.clone(), query }).await?;
     let (reports, next) = reports.map(|page| (page.data, page.next)).unwrap_or_default();
     client.page("pages/muster_reports.html", json!({ "site": site, "reports": reports, "next": next })).await
 }

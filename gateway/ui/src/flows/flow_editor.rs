@@ -34,7 +34,7 @@ pub fn routes() -> Router<Ui> {
 
 async fn choose(client: Client) -> Result<Response, PageError> {
     let query = LibraryQuery { kind: Some("flow".into()), ..LibraryQuery::default() };
-    let ready = client.call_if_served(ListLibrary { query }).await?.map(|library| library.data).unwrap_or_default();
+    let ready = client.call(ListLibrary { query }).await?.data;
     client.page("pages/flow_new.html", json!({ "ready": ready })).await
 }
 
@@ -102,7 +102,7 @@ async fn new_text(client: &Client, ready: Option<&str>) -> Result<String, ApiRef
 async fn source(client: &Client, flow: &str) -> Result<FlowSource, ApiRefusal> {
     if let [namespace, name, version] = flow.split(['/', ':']).collect::<Vec<_>>()[..] {
         let request = ShowFlowSource { namespace: namespace.into(), name: name.into(), version: version.into() };
-        if let Some(source) = client.call_if_served(request).await? {
+        if let Some(source) = client.call_if_found(request).await? {
             return Ok(source.data);
         }
     }

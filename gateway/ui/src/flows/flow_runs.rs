@@ -17,7 +17,6 @@ use spalla_api::flows::instances::{InstanceOperation, InstanceQuery, ListInstanc
 use spalla_api::flows::requests::ShowMilestones;
 use spalla_api::flows::versions::{FlowQuery, ListFlows};
 use spalla_shared::id::InstanceId;
-use spalla_shared::search_text::compact;
 use spalla_shared::time::Timestamp;
 use std::collections::BTreeMap;
 
@@ -39,7 +38,6 @@ struct InstancesQuery {
     flow: String,
     #[serde(default)]
     key: String,
-    #[serde(alias = "before")]
     after: Option<String>,
     /// Leads to the newest run, with the data of its steps.
     #[serde(default)]
@@ -57,13 +55,7 @@ async fn instances(client: Client, Query(query): Query<InstancesQuery>) -> Resul
         after: query.after.as_deref().and_then(given),
         ..InstanceQuery::default()
     };
-    let mut instances = client.call(ListInstances { query: selected.clone() }).await?;
-    // An older gateway ignores `search`, and knows only the exact key.
-    if let Some(part) = selected.search.as_deref().map(compact)
-        && instances.data.iter().any(|instance| !instance.business_key.as_deref().is_some_and(|key| compact(key).contains(&part)))
-    {
-        instances = client.call(ListInstances { query: InstanceQuery { key: selected.search.clone(), search: None, ..selected } }).await?;
-    }
+    let instances = client.call(ListInstances { query: selected }).await?;
     if let Some(newest) = instances.data.first().filter(|_| query.latest) {
         return Ok(Redirect::to(&format!("/flows/instances/{}?steps=open", segment(newest.id.as_str()))).into_response());
     }

@@ -37,18 +37,12 @@ async fn show(client: Client, Query(wanted): Query<Wanted>) -> Result<Response, 
 /// The current version of a flow, as the API lists it.
 async fn find(client: &Client, name: &str) -> Result<FlowRow, PageError> {
     let flows = client.all(|after| ListFlows { query: FlowQuery { flow: Some(name.into()), after, ..FlowQuery::default() } }).await?;
-    // An older gateway ignores the filter.
-    let found = flows.data.into_iter().find(|flow| flow.current && name.split_once('/') == Some((&flow.namespace, &flow.name)));
+    let found = flows.data.into_iter().find(|flow| flow.current);
     found.ok_or_else(|| ApiRefusal::new(ErrorCode::NotFound, format!("there is no flow `{name}` that can be started")).into())
 }
 
 fn schema(flow: &FlowRow) -> &Value {
     flow.input.as_ref().unwrap_or(&Value::Null)
-}
-
-/// The page of an older gateway sends nested input as YAML.
-fn has_fields(flow: &FlowRow, typed: &Typed) -> bool {
-    forms::is_simple(schema(flow)) && !typed.contains_key("input")
 }
 
 /// The schema of the input, with a choice of buildings in place of a text for `site`.
@@ -71,7 +65,7 @@ async fn form_page(client: &Client, flow: &FlowRow, typed: &Typed, problem: Opti
     let text = typed.get("input").unwrap_or(&example);
     let key = typed.get("key").cloned().unwrap_or_else(|| format!("{:032x}", rand::random::<u128>()));
     let values = json!({
-        "flow": flow, "has_fields": has_fields(flow, typed), "fields": fields, "text": text, "example": example, "key": key,
+        "flow": flow, "has_fields": forms::is_simple(schema(flow)), "fields": fields, "text": text, "example": example, "key": key,
         "chosen_site": typed.get("site"), "problem": problem,
     });
     client.page("pages/flow_start.html", values).await
@@ -79,7 +73,7 @@ async fn form_page(client: &Client, flow: &FlowRow, typed: &Typed, problem: Opti
 
 async fn start(client: Client, Query(wanted): Query<Wanted>, Form(typed): Form<Typed>) -> Result<Response, PageError> {
     let flow = find(&client, &wanted.flow).await?;
-    let input = if has_fields(&flow, &typed) {
+    let input = if forms::is_simple(schema(&flow)) {
         forms::answers(schema(&flow), &typed, &zone(&client, &flow, &typed).await?)
     } else {
         let text = typed.get("input").map_or("", |text| text);

@@ -31,16 +31,13 @@ async fn list(client: Client) -> Result<Response, PageError> {
     let flows: Vec<Value> = versions.chunk_by(|a, b| (&a.namespace, &a.name) == (&b.namespace, &b.name)).map(row).collect();
     let (incidents, pending) = (incidents(&client).await?, settings::pending(&client).await);
     let query = LibraryQuery { newer: true, ..LibraryQuery::default() };
-    let newer =
-        client.call_if_served(ListLibrary { query }).await?.map_or(0, |newer| newer.data.iter().filter(|item| !item.is_kept).count());
+    let newer = client.call(ListLibrary { query }).await?.data.iter().filter(|item| !item.is_kept).count();
     client.page("pages/flows.html", json!({ "newer": newer, "flows": flows, "incidents": incidents, "pending": pending })).await
 }
 
 /// Newest first.
 async fn versions(client: &Client, name: &str) -> Result<Vec<FlowRow>, ApiRefusal> {
     let mut versions = client.call(ListFlows { query: FlowQuery { flow: Some(name.into()), ..FlowQuery::default() } }).await?.data;
-    // Release 0.1.0 returns all flows.
-    versions.retain(|row| format!("{}/{}", row.namespace, row.name) == name);
     versions.sort_by_key(|row| std::cmp::Reverse(flow_text::rank(&row.version)));
     Ok(versions)
 }

@@ -17,8 +17,8 @@ pub fn fields(form: &Value, typed: &Typed, zone: &str) -> Vec<Control> {
     Place::root(typed, zone).controls(&questions(form), &Value::Null)
 }
 
-/// The typed texts as values of the JSON types that the form defines, because a gateway of an older release parses nothing. Empty fields
-/// and rows are left out. A text that is not of its type stays a text, and the API explains what it needs.
+/// The typed texts as values of the JSON types that the form defines. Empty fields and rows are left out.
+/// A text that is not of its type stays a text, and the API explains what it needs.
 pub fn answers(form: &Value, typed: &Typed, zone: &str) -> Value {
     let read = |question: &Question, typed: &str| {
         let text = typed.trim();

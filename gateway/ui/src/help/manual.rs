@@ -76,12 +76,6 @@ pub fn text(page: &str) -> Option<String> {
     String::from_utf8(Docs::get(&format!("{page}.md"))?.data.into_owned()).ok()
 }
 
-/// The page in the reference that has taken the place of `page`, whose address may be in bookmarks.
-pub fn successor(page: &str) -> Option<String> {
-    let moved = format!("{REFERENCE}{page}");
-    if text(page).is_none() && text(&moved).is_some() { Some(moved) } else { None }
-}
-
 /// A picture or a document that pages link to, with its media type.
 pub fn attachment(path: &str) -> Option<(&'static str, Vec<u8>)> {
     let media_type = match path.rsplit_once('.')?.1 {

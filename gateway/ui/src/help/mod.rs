@@ -75,9 +75,6 @@ async fn show_page(client: Client, Extension(server): Extension<Server>, Path(pa
     {
         return server.render(&client, json!({ "title": format!("config/{file}"), "example": text })).await;
     }
-    if let Some(page) = manual::successor(&path) {
-        return Ok(Redirect::to(&format!("/help/{page}")).into_response());
-    }
     let Some(text) = manual::text(&path) else { return Ok(StatusCode::NOT_FOUND.into_response()) };
     server.render(&client, json!({ "title": search::title(&text), "html": html::render(&path, &text, server.api()) })).await
 }

@@ -4,20 +4,8 @@ use super::search::{self, Found};
 use spalla_shared::verb::Verb;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The pages of release 0.2.0, without the decisions. Their addresses may be in bookmarks.
-const RELEASED_PAGES: &str = "\
-    access-systems access api architecture broker calendars cloud compared connection-logins connectors desk devices door-modes \
-    door-profiles drivers errors first-flow first-mesh first-release flow-check flow-settings flows getting-started guards hardware \
-    installation interface library library/access-review library/attendance library/booked-visit library/cold-chain \
-    library/contractor library/delivery library/employee library/group-visit library/guard-tour library/key-loan library/lost-badge \
-    library/maintenance library/material-pass library/parking library/shift-handover limits lists measurements muster operations \
-    organisation people policies records reference/commands reference/functions reference/metrics reference/settings releases \
-    requests scenarios security settings sites testing upgrade vendors visits webhooks workbench writing-connectors \
-";
-
 fn render_page(page: &str, api: Api) -> String {
-    let page = manual::successor(page).unwrap_or_else(|| page.to_owned());
-    render(&page, &manual::text(&page).expect("a page"), api)
+    render(page, &manual::text(page).expect("a page"), api)
 }
 
 /// The values of an attribute, such as `href="`.
@@ -34,8 +22,7 @@ fn is_served(address: &str, pages: &BTreeMap<String, String>) -> bool {
     let (file, anchor) = address.split_once('#').unwrap_or((address, ""));
     let path = if file == "/help" { Some(CONTENTS) } else { file.strip_prefix("/help/") };
     let Some(path) = path else { return false };
-    let page = manual::successor(path).unwrap_or_else(|| path.to_owned());
-    match pages.get(&page) {
+    match pages.get(path) {
         Some(html) => anchor.is_empty() || html.contains(&format!(" id=\"{anchor}\"")),
         None => manual::attachment(path).is_some() || path.strip_prefix("examples/").and_then(manual::example).is_some(),
     }
@@ -103,15 +90,6 @@ fn a_link_to_a_file_of_the_repository_leads_to_that_file_or_is_text() {
         let expected = address.map_or("label".to_owned(), |address| format!("<a href=\"{address}\">label</a>"));
         assert_eq!(render(page, &format!("[label]({link})"), api), format!("<p>{expected}</p>\n"), "{page}: {link} at {api:?}");
     }
-}
-
-#[test]
-fn the_pages_of_the_last_release_keep_their_addresses() {
-    let pages = render_all(Api::Gateway);
-    let moved_sections = ["operations#clocks", "operations#halted-groups", "sites#while-a-site-is-isolated", "devices#native-contract"];
-    let addresses = RELEASED_PAGES.split_whitespace().chain(moved_sections).map(|page| format!("/help/{page}"));
-    let missing: Vec<String> = addresses.filter(|address| !is_served(address, &pages)).collect();
-    assert!(missing.is_empty(), "{missing:?}");
 }
 
 #[test]
@@ -229,5 +207,5 @@ fn every_error_has_an_explanation() {
     for code in words.lines().filter_map(|line| line.strip_prefix("api-")?.split(' ').next()) {
         assert!(html.contains(&format!("<tr id=\"{code}\">")), "errors.md does not explain `{code}`");
     }
-    assert!(render_page("flow-check", Api::Gateway).contains("<tr id=\"bad-duration\">"));
+    assert!(render_page("reference/flow-check", Api::Gateway).contains("<tr id=\"bad-duration\">"));
 }

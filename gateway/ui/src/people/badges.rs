@@ -35,9 +35,9 @@ pub fn routes() -> Router<Ui> {
         .route("/people/{person}/enrol", get(enrol))
 }
 
-/// The values of `parts/badges.html`. Null at an older gateway.
+/// The values of `parts/badges.html`.
 pub async fn of_person(client: &Client, person: &str) -> Result<Value, ApiRefusal> {
-    let Some(badges) = client.call_if_served(ListBadges { person: person.into() }).await? else { return Ok(Value::Null) };
+    let badges = client.call(ListBadges { person: person.into() }).await?;
     let readers = client.all(|after| ListCardReaders { query: PageQuery { limit: Some(ROWS_PER_REQUEST), after } }).await?;
     Ok(json!({ "list": badges.data, "readers": readers.data }))
 }

@@ -39,8 +39,8 @@ struct ErasureForm {
 async fn preview(client: Client, Query(form): Query<ErasureForm>) -> Result<Response, PageError> {
     let request = PreviewErasure { person: form.person.trim().into(), query: Identifiers { also: form.also.clone() } };
     let is_asked = !request.person.is_empty();
-    let preview = if is_asked { client.call_if_served(request).await?.map(|preview| preview.data) } else { None };
-    client.page("pages/erasure.html", json!({ "form": form, "is_too_old": is_asked && preview.is_none(), "preview": preview })).await
+    let preview = if is_asked { Some(client.call(request).await?.data) } else { None };
+    client.page("pages/erasure.html", json!({ "form": form, "preview": preview })).await
 }
 
 async fn erase(client: Client, Path(person): Path<String>, Form(form): Form<ErasureForm>) -> Result<Response, PageError> {

@@ -124,7 +124,7 @@ impl Person {
         if self.cards.join(", ") != form.cards.trim() {
             self.cards = card_list::split(&form.cards, &self.cards)?;
         }
-        // A mesh with older gateways accepts neither of these, not even empty.
+        // A key that the person never had stays out, so that saving an unchanged form changes nothing.
         for (key, text) in [("department", &form.department), ("valid_until", &form.valid_until)] {
             if let Some(text) = text.as_deref().map(str::trim).filter(|text| !text.is_empty() || self.other.contains_key(key)) {
                 self.other.insert(key.into(), json!(text));
@@ -209,16 +209,16 @@ async fn person_page(
     client.page("pages/person.html", values).await
 }
 
-/// The row of the person in the list, which has their login and where they are. `None` at an older gateway.
+/// The row of the person in the list, which has their login and where they are.
 async fn summary(client: &Client, person: &str) -> Option<PersonRow> {
     let query = PersonQuery { ids: Some(person.into()), ..PersonQuery::default() };
     client.call_optional(ListPeople { query }).await.ok()?.data.into_iter().find(|row| row.id == person)
 }
 
-/// Null for an older gateway, and for whoever manages the people of single buildings.
+/// Null for whoever manages the people of single buildings.
 async fn sources(client: &Client, person: &str) -> Result<Value, PageError> {
-    match client.call_if_served(ShowPersonSources { person: person.into() }).await {
-        Ok(sources) => Ok(json!(sources.map(|sources| sources.data))),
+    match client.call(ShowPersonSources { person: person.into() }).await {
+        Ok(sources) => Ok(json!(sources.data)),
         Err(refusal) if refusal.status == 403 => Ok(Value::Null),
         Err(refusal) => Err(refusal.into()),
     }
@@ -341,7 +341,7 @@ async fn save(client: Client, Form(fields): Form<Vec<(String, String)>>) -> Resu
         channels.into_iter().filter(|one| !person.contact.contains_key(one)).map(|one| (one, String::new())).collect();
     if result.is_ok() && !cleared.is_empty() {
         let body = PersonChange { contact: cleared, ..PersonChange::default() };
-        client.call_if_served(ChangePerson { person: person.id.clone(), body }).await?;
+        client.call(ChangePerson { person: person.id.clone(), body }).await?;
     }
     let has_address = person.contact.get("email").unwrap_or(&person.id).contains('@');
     let is_invited = is_new && !form.invite.is_empty() && !person.roles.is_empty() && has_address;
@@ -385,12 +385,8 @@ struct Shown {
 /// Returns whether the change waits for an approval.
 async fn set_active(client: &Client, person: &str, is_active: bool, version: Option<u64>) -> Result<bool, PageError> {
     let body = PersonChange { version, active: Some(is_active), ..PersonChange::default() };
-    if let Some(changed) = client.call_if_served(ChangePerson { person: person.into(), body }).await? {
-        return Ok(!changed.data.pending.is_empty());
-    }
-    // An older gateway.
-    let declared = Person { active: Some(is_active), ..Person::read(client, person).await? };
-    Ok(crate::settings::is_pending(&client.apply_version(declared.document(), declared.version.as_deref()).await?))
+    let changed = client.call(ChangePerson { person: person.into(), body }).await?;
+    Ok(!changed.data.pending.is_empty())
 }
 
 /// `login-code`, `login-mail`, `remove-login`, `end-sessions`, `leave` or `return`.

@@ -79,10 +79,7 @@ async fn departments_and_groups(client: &Client) -> Result<Value, ApiRefusal> {
     }
     let page_of_groups =
         |after| ListAccessGroups { query: AccessGroupQuery { limit: Some(ROWS_PER_REQUEST), after, ..AccessGroupQuery::default() } };
-    let groups = match client.all(page_of_groups).await {
-        Err(refusal) if refusal.status == 404 => return Ok(Value::Null),
-        groups => groups?.data,
-    };
+    let groups = client.all(page_of_groups).await?.data;
     let departments = client.all(|after| ListDepartments { query: whole(after) }).await?.data;
     Ok(json!({ "departments": departments, "groups": groups }))
 }

@@ -4,7 +4,7 @@ use crate::ApiRefusal;
 use crate::client::Client;
 use serde::Serialize;
 use spalla_api::PageQuery;
-use spalla_api::people::list::{ListHeldRoles, ListPeople, PersonQuery};
+use spalla_api::people::list::ListHeldRoles;
 use spalla_api::people::sessions::{ListRoles, RoleRow};
 use spalla_shared::diagram::sentence_case;
 use spalla_shared::verb::Verb;
@@ -16,15 +16,8 @@ pub async fn declared(client: &Client) -> Result<Vec<RoleRow>, ApiRefusal> {
 
 /// The roles that somebody has, also as `guard@hq`.
 pub async fn held(client: &Client) -> Result<Vec<String>, ApiRefusal> {
-    match client.all(|after| ListHeldRoles { query: PageQuery { limit: None, after } }).await {
-        Ok(held) => Ok(held.data.into_iter().map(|role| role.name).collect()),
-        // An older gateway.
-        Err(refusal) if refusal.status == 404 => {
-            let page = |after| ListPeople { query: PersonQuery { limit: Some(spalla_api::PAGE_LEN_MAX), after, ..PersonQuery::default() } };
-            Ok(client.all(page).await?.data.into_iter().flat_map(|person| person.roles).collect())
-        }
-        Err(refusal) => Err(refusal),
-    }
+    let held = client.all(|after| ListHeldRoles { query: PageQuery { limit: None, after } }).await?;
+    Ok(held.data.into_iter().map(|role| role.name).collect())
 }
 
 /// The declared and the default roles, then those that only assign work items.

@@ -136,7 +136,7 @@ async fn export(client: Client, Query(search): Query<Search>) -> Result<Response
 
 /// What the page and the file share.
 async fn values(client: &Client, search: &Search, mut found: Found, proof: Option<Proof>) -> Result<serde_json::Value, PageError> {
-    let mut names = audit_names::in_records(client, found.rows.iter().map(|row| &row.record).collect()).await?;
+    let mut names = audit_names::in_records(found.rows.iter().map(|row| &row.record).collect());
     for site in client.me().await?.sites {
         names.extend(site.title.filter(|title| !title.is_empty()).map(|title| (site.name.to_string(), title)));
     }
@@ -192,9 +192,6 @@ impl Selection {
             let query =
                 AuditQuery { group: Some(group.clone()), order, limit, after, names: true, exported: is_export, ..self.query.clone() };
             match client.call(SearchAudit { query }).await {
-                // An older gateway does not select by building.
-                Ok(found) if group == MESH && self.query.building.is_some() && found.data.iter().any(|record| record.context.is_none()) => {
-                }
                 Ok(found) => trails.push(Trail::new(group, after, found.data, found.next.is_some())),
                 // Records of a building are stored at some gateways only.
                 Err(refusal) if refusal.status == 404 && self.groups.len() > 1 => missing.push(group.trim_start_matches("site:").into()),

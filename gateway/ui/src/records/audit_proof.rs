@@ -9,7 +9,7 @@ use spalla_api::records::audit::{AuditCheck, AuditCheckQuery, AuditVerification,
 #[derive(Serialize)]
 pub struct Proof {
     trails: Vec<TrailCheck>,
-    /// With this time, a later request finds the same checks. `None`: an older gateway, which keeps none.
+    /// With this time, a later request finds the same checks. `None`: they were made for this request only.
     pub since: Option<i64>,
 }
 
@@ -25,7 +25,7 @@ impl Proof {
     pub async fn read(client: &Client, groups: &[String], since: Option<i64>) -> Result<Self, ApiRefusal> {
         let mut trails = Vec::new();
         for group in groups {
-            let found = client.call_if_served(CheckAudit { query: AuditCheckQuery { group: Some(group.clone()), since } }).await?;
+            let found = client.call_if_found(CheckAudit { query: AuditCheckQuery { group: Some(group.clone()), since } }).await?;
             trails.extend(found.map(|found| TrailCheck { group: group.clone(), check: found.data }));
         }
         match trails.iter().map(|trail| trail.check.as_of).min() {

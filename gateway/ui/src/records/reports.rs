@@ -39,8 +39,7 @@ async fn show(client: Client, Query(choice): Query<Choice>) -> Result<Response, 
     let (report, problem) = match client.call(choice.request()).await {
         Ok(report) => (Some(report.data), None),
         Err(refusal) if refusal.status == 400 => (None, Some(text(&client.language, "activity-period-wrong", &[]))),
-        // An older gateway.
-        Err(refusal) if refusal.status == 404 => (None, Some(text(&client.language, "activity-not-served", &[]))),
+        Err(refusal) if refusal.status == 404 => (None, Some(text(&client.language, "activity-no-report", &[]))),
         Err(refusal) => return Err(refusal.into()),
     };
     let periods = periods(&client.zone(given(&choice.site).as_deref()).await?);

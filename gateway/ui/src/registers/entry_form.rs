@@ -51,7 +51,7 @@ pub async fn controls(client: &Client, fields: &[Field], typed: &Typed, site: Op
 
 /// The controls for a new entry. A pool or an area is a text in the register, and a choice in the input of its flow.
 async fn new_controls(client: &Client, register: &RegisterRow, typed: &Typed) -> Result<Vec<Control>, ApiRefusal> {
-    let requests = client.call_if_served(ListRequestForms {}).await?.map(|page| page.data).unwrap_or_default();
+    let requests = client.call(ListRequestForms {}).await?.data;
     let request = requests.into_iter().find(|request| register.flow.as_deref() == Some(request.flow.as_str()));
     let input = request.and_then(|request| request.input).unwrap_or_default();
     let mut fields = asked(register);

@@ -49,9 +49,9 @@ struct Filter {
 }
 
 async fn overview(client: Client) -> Result<Response, PageError> {
-    let registers = client.call_if_served(ListRegisters {}).await?;
+    let registers = client.call(ListRegisters {}).await?;
     let mut medians_ms = BTreeMap::new();
-    for process in registers.iter().flat_map(|registers| &registers.data).filter(|register| register.flow.is_some()) {
+    for process in registers.data.iter().filter(|register| register.flow.is_some()) {
         let figures = client.call(ShowEntryFigures { name: process.name.clone(), query: EntryFigureQuery::default() }).await?.data;
         medians_ms.extend(figures.whole.median_ms.map(|median| (process.name.clone(), median)));
     }

@@ -343,7 +343,7 @@ impl Draft {
             .and_then(|name| subject.secret(name))
             .filter(|_| self.is_saved && layout.login.is_some() && !self.has_new_login())
         {
-            values["secret"] = json!(client.call_if_served(ShowSecret { name }).await?.map(|found| found.data));
+            values["secret"] = json!(client.call_if_found(ShowSecret { name }).await?.map(|found| found.data));
         }
         match subject {
             Subject::SingleSignOn => values["client"] = json!(client.call(ShowSignOnClient {}).await?.data),

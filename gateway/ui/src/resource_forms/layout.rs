@@ -298,7 +298,6 @@ fn chosen_login(connector: &ConnectorRow, form: &Value, is_new: bool) -> Connect
     let declared = form["secrets"].as_object().and_then(|secrets| secrets.keys().next()).map_or(NO_SECRET, String::as_str);
     let name = form["login"].as_str().or((!is_new).then_some(declared));
     let found = connector.logins.iter().find(|login| Some(&*login.name) == name).or(connector.logins.first());
-    // An older gateway lists no logins.
     found.cloned().unwrap_or_else(|| ConnectorLogin {
         name: connector.secret_slot.clone().unwrap_or_default(),
         title: String::new(),

@@ -46,7 +46,7 @@ async fn show(client: Client, Path(name): Path<String>) -> Result<Response, Page
 /// `checks`: the results of the gateways, after a check.
 async fn connection_page(client: &Client, name: &str, checks: Vec<ConnectionCheck>) -> Result<Response, PageError> {
     let connection = client.call(ShowConnection { name: name.into() }).await?.data;
-    let secret = client.call_if_served(ShowSecret { name: format!("connection/{name}") }).await?.map(|found| found.data);
+    let secret = client.call_if_found(ShowSecret { name: format!("connection/{name}") }).await?.map(|found| found.data);
     let system = crate::access::systems::of_connection(client, name).await?;
     let category = category(&connection.connection.connector);
     client

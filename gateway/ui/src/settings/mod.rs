@@ -10,7 +10,7 @@ pub mod tokens;
 use crate::client::Client;
 use crate::error::ApiRefusal;
 use crate::words::translations;
-use crate::{PageError, Ui, problem_list};
+use crate::{PageError, Ui};
 use axum::Router;
 use axum::extract::{Form, Query};
 use axum::response::{IntoResponse, Redirect, Response};
@@ -18,6 +18,7 @@ use axum::routing::get;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use spalla_api::mesh::backup::ListBackups;
+use spalla_api::mesh::problems::ListProblems;
 use spalla_api::people::sessions::ListRoles;
 use spalla_api::people::single_sign_on::ShowLoginWays;
 use spalla_api::people::tokens::ListTokens;
@@ -85,7 +86,7 @@ async fn overview(client: &Client) -> Result<Response, PageError> {
     let policies = client.call(ListPolicies { query: PageQuery::default() }).await?.data;
     let permissions = client.me().await?.permissions;
     let mut values = json!({ "policies": policies, "pending": pending(client).await });
-    values["problems"] = json!(problem_list::read(client).await?);
+    values["problems"] = json!(client.call(ListProblems {}).await?.data);
     for (kind, verb) in COUNTED {
         let found = if permissions.contains(&verb) {
             client.call_optional(ListDocuments { kind: kind.into(), query: PageQuery::default() }).await.ok().map(|found| found.data)
@@ -113,8 +114,8 @@ pub async fn document(client: &Client, kind: &str, name: &str) -> Result<Value, 
     Ok(client.call(ShowResource { kind: kind.into(), name: name.into() }).await?.document.data)
 }
 
-/// Whether a page may offer to save or delete the resource. For one that is not declared, and at an older gateway, the person must have
-/// all permissions in `to_add`.
+/// Whether a page may offer to save or delete the resource. For one that is not declared, the person must have all permissions in
+/// `to_add`.
 pub async fn may_change(client: &Client, kind: &str, name: Option<&str>, to_add: &[Verb]) -> Result<bool, ApiRefusal> {
     if let Some(name) = name
         && let Ok(rights) = client.call_optional(ShowResourceRights { kind: kind.into(), name: name.into() }).await
@@ -145,7 +146,7 @@ pub struct PendingChange {
     pub work_items: Vec<WorkItemId>,
     resources: Vec<ChangedResource>,
     resources_omitted: Option<usize>,
-    effect: Option<ChangeEffect>,
+    effect: ChangeEffect,
 }
 
 #[derive(Serialize)]

@@ -35,7 +35,7 @@ async fn show(client: Client) -> Result<Response, PageError> {
 }
 
 async fn page(client: &Client, form: &PlanForm, problem: Value) -> Result<Response, PageError> {
-    let types = client.call_if_served(ListDeviceTypes { query: PageQuery::default() }).await?.map(|types| types.data).unwrap_or_default();
+    let types = client.call(ListDeviceTypes { query: PageQuery::default() }).await?.data;
     let inputs: Vec<DeviceType> = types.into_iter().filter(DeviceType::reports_fire).collect();
     let values = json!({ "inputs": inputs, "form": form, "problem": problem });
     steps::page(client, &steps::progress(client).await?, Step::Fire, "pages/setup_fire.html", values).await

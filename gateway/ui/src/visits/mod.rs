@@ -23,18 +23,18 @@ use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
 use serde::Deserialize;
 use serde_json::json;
+use spalla_api::Data;
 use spalla_api::access::visits::actions::{
-    CancelVisit, CheckInVisitor, CheckOutVisitor, CheckVisitorId, DocumentCheck, OpenVisitEarly, ReadVisitPass, RecordVisitorLeft,
-    RemindHost, RemindVisitor, ResendVisitPass, SignForVisitor, UndoVisitorCheckIn, VisitCancellation, VisitCheckIn, VisitCheckOut,
+    CancelVisit, CheckInVisitor, CheckOutVisitor, CheckVisitorId, DocumentCheck, OpenVisitEarly, ReadVisitPass, RemindHost, RemindVisitor,
+    ResendVisitPass, SignForVisitor, UndoVisitorCheckIn, VisitCancellation, VisitCheckIn, VisitCheckOut,
 };
 use spalla_api::access::visits::booking::{ChangeVisit, VisitChange};
 use spalla_api::access::visits::guests::NewVisitorSignature;
 use spalla_api::access::visits::list::{ListVisits, ShowVisit, VisitQuery};
 use spalla_api::access::visits::printing::{PrintOrder, PrintVisitorBadge};
-use spalla_api::access::visits::rows::{VisitChanged, VisitRow};
+use spalla_api::access::visits::rows::VisitChanged;
 use spalla_api::flows::diagrams::ShowInstanceTimeline;
 use spalla_api::flows::work_items::{CompleteWorkItem, WorkItemCompletion};
-use spalla_api::{Data, ErrorCode};
 use spalla_shared::time::Timestamp;
 use spalla_shared::verb::Verb;
 use visit_desk::Desk;
@@ -44,7 +44,6 @@ use visit_journey::Plan;
 const PAGE_LEN: usize = 100;
 const EXTENSION_MS: u64 = 60 * 60 * 1000;
 pub(super) const OPEN_STATES: &str = "waiting,expected,inside,away";
-const OPEN_STATES_OF_OLDER_GATEWAYS: &str = "waiting,expected,inside";
 
 pub fn routes() -> Router<Ui> {
     Router::new()
@@ -79,20 +78,20 @@ async fn list(client: Client, Query(query): Query<ListQuery>) -> Result<Response
     let is_staff = permissions.contains(&Verb::View);
     let is_plain = [&query.state, &query.search, &query.day, &query.visitor].iter().all(|text| text.trim().is_empty());
     let desk = Desk { site: &query.site, is_mine: !is_staff || !query.mine.is_empty(), moved: &query.moved, typed: &query.typed };
-    if is_plain && let Some(page) = visit_desk::page(&client, desk).await? {
-        return Ok(page);
+    if is_plain {
+        return visit_desk::page(&client, desk).await;
     }
-    let day = if is_plain && is_staff { "today" } else { &query.day };
-    let mut state = if is_plain && !is_staff { "open" } else { &query.state };
-    let mut states = match state {
+    let day = query.day.as_str();
+    let state = query.state.as_str();
+    let states = match state {
         "open" => OPEN_STATES,
         "all" => "",
         state => state,
     };
     let last_day = if day.is_empty() { "" } else { &query.last_day };
     // Dates sort as texts.
-    let (mut day, mut last_day) = if !last_day.is_empty() && last_day < day && day != "today" { (last_day, day) } else { (day, last_day) };
-    let request = |states: &str, day: &str, last_day: &str| ListVisits {
+    let (day, last_day) = if !last_day.is_empty() && last_day < day && day != "today" { (last_day, day) } else { (day, last_day) };
+    let request = ListVisits {
         query: VisitQuery {
             site: given(&query.site),
             state: given(states),
@@ -106,21 +105,7 @@ async fn list(client: Client, Query(query): Query<ListQuery>) -> Result<Response
             ..VisitQuery::default()
         },
     };
-    let mut visits = match client.call(request(states, day, last_day)).await {
-        // An older gateway knows no days and no state `away`.
-        Err(refusal)
-            if refusal.code == ErrorCode::Invalid && refusal.details.is_null() && matches!((day, state), ("today", "") | ("", "open")) =>
-        {
-            (state, states, day, last_day) = ("open", OPEN_STATES_OF_OLDER_GATEWAYS, "", "");
-            client.call(request(states, day, last_day)).await?
-        }
-        visits => visits?,
-    };
-    for visit in &mut visits.data {
-        complete(&client, visit).await?;
-        visit.may_change.get_or_insert(permissions.contains(&Verb::Start));
-        visit.may_receive.get_or_insert(false);
-    }
+    let visits = client.call(request).await?;
     let filters = [
         ("search", &*query.search),
         ("site", &query.site),
@@ -139,18 +124,8 @@ async fn list(client: Client, Query(query): Query<ListQuery>) -> Result<Response
     client.page("pages/visits.html", values).await
 }
 
-/// Adds what an older gateway leaves out.
-pub(super) async fn complete(client: &Client, visit: &mut VisitRow) -> Result<(), ApiRefusal> {
-    if visit.time_zone.is_empty() {
-        visit.time_zone = client.zone(visit.site.as_deref()).await?;
-        visit.room_title.clone_from(&visit.room);
-    }
-    Ok(())
-}
-
 async fn show(client: Client, Path(id): Path<String>) -> Result<Response, PageError> {
-    let mut found = client.call(ShowVisit { id }).await?;
-    complete(&client, &mut found.data).await?;
+    let found = client.call(ShowVisit { id }).await?;
     let visit = &found.data;
     // The steps of a flow that keeps its visit by itself are those of its instance. Hosts cannot read them.
     let timeline = match visit.journey {
@@ -211,11 +186,7 @@ async fn act(client: Client, Path((id, action)): Path<(String, String)>, Form(fo
         "undo-check-in" => Some(client.call(UndoVisitorCheckIn { id }).await?),
         "check-out" | "left" => {
             let body = VisitCheckOut { returns: is_set(&form.returns) };
-            Some(match client.call(CheckOutVisitor { id: id.clone(), body }).await {
-                // An older gateway has only this endpoint.
-                Err(refusal) if refusal.status == 404 => client.call(RecordVisitorLeft { id }).await?,
-                changed => changed?,
-            })
+            Some(client.call(CheckOutVisitor { id, body }).await?)
         }
         "remind" => Some(client.call(RemindVisitor { id }).await?),
         "remind-host" => Some(client.call(RemindHost { id }).await?),

@@ -9,7 +9,6 @@ use axum::response::Response;
 use axum::routing::get;
 use serde::Deserialize;
 use serde_json::json;
-use spalla_api::ErrorCode;
 use spalla_api::access::credentials::{CheckCredential, PresentedToken};
 use spalla_api::access::visits::list::{ListVisits, ShowVisit, VisitQuery};
 use spalla_api::access::visits::rows::VisitRow;
@@ -45,20 +44,14 @@ async fn check(client: Client, Form(scanned): Form<Scanned>) -> Result<Response,
 }
 
 async fn visit(client: &Client, id: String) -> Result<VisitRow, ApiRefusal> {
-    let mut found = client.call(ShowVisit { id }).await?;
-    visits::complete(client, &mut found.data).await?;
+    let found = client.call(ShowVisit { id }).await?;
     Ok(VisitRow { may_change: Some(found.may_change), may_receive: Some(found.may_receive), ..found.data })
 }
 
 /// The next visit of the invitation with this code.
 async fn invited(client: &Client, code: String) -> Result<Option<VisitRow>, ApiRefusal> {
     let query = VisitQuery { state: Some(visits::OPEN_STATES.into()), code: Some(code), limit: Some(1), ..VisitQuery::default() };
-    match client.call(ListVisits { query }).await {
-        Ok(found) => Ok(found.data.into_iter().next()),
-        // An older gateway has no invitations with codes.
-        Err(refusal) if refusal.code == ErrorCode::Invalid => Ok(None),
-        Err(refusal) => Err(refusal),
-    }
+    Ok(client.call(ListVisits { query }).await?.data.into_iter().next())
 }
 
 /// The code of a pass. Phones may show it as a link, `https://…/pass/CODE`. Codes have no small letters, but scanners send them while Caps Lock

@@ -6,10 +6,10 @@ use crate::error::ApiRefusal;
 use crate::forms::given;
 use axum::response::Response;
 use serde_json::{Value, json};
+use spalla_api::Page;
 use spalla_api::access::visits::list::{ListVisits, ShowVisit, VisitQuery};
 use spalla_api::access::visits::rows::VisitRow;
 use spalla_api::flows::work_items::{ListWorkItems, WorkItemQuery};
-use spalla_api::{ErrorCode, Page};
 use spalla_shared::verb::Verb;
 
 /// Rows of one column. The list has the others.
@@ -29,8 +29,7 @@ pub struct Desk<'a> {
     pub typed: &'a str,
 }
 
-/// `None`: an older gateway cannot select these visits.
-pub async fn page(client: &Client, Desk { site, is_mine, moved, typed }: Desk<'_>) -> Result<Option<Response>, PageError> {
+pub async fn page(client: &Client, Desk { site, is_mine, moved, typed }: Desk<'_>) -> Result<Response, PageError> {
     let read = |states: &str, search: &str| {
         let query = VisitQuery {
             site: given(site),
@@ -43,10 +42,7 @@ pub async fn page(client: &Client, Desk { site, is_mine, moved, typed }: Desk<'_
         };
         client.call(ListVisits { query })
     };
-    let open = match read("waiting,expected,away,inside", "").await {
-        Err(refusal) if refusal.code == ErrorCode::Invalid && refusal.details.is_null() => return Ok(None),
-        open => open?,
-    };
+    let open = read("waiting,expected,away,inside", "").await?;
     let now = jiff::Timestamp::now();
     let mut values =
         json!({ "totals": open.totals, "chosen_site": site, "site": given(site), "is_mine": is_mine, "questions": [], "refused": [] });
@@ -77,7 +73,7 @@ pub async fn page(client: &Client, Desk { site, is_mine, moved, typed }: Desk<'_
     if let Some(id) = given(moved) {
         values["moved"] = json!(client.call_optional(ShowVisit { id }).await.ok());
     }
-    client.page("pages/visit_desk.html", values).await.map(Some)
+    client.page("pages/visit_desk.html", values).await
 }
 
 /// Whether a visitor of the person waits for their answer.

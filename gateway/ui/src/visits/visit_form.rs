@@ -4,7 +4,7 @@ use crate::client::Client;
 use crate::error::ApiRefusal;
 use crate::forms::{self, Control, Typed, given};
 use crate::people::person_suggestions::Suggestions;
-use crate::words::{times, translations};
+use crate::words::times;
 use crate::{PageError, Ui, segment};
 use axum::Router;
 use axum::extract::{Form, Path, Query};
@@ -21,7 +21,7 @@ use spalla_api::access::visits::import::UNCONFIRMED_DAYS_MAX;
 use spalla_api::access::visits::list::ShowVisit;
 use spalla_api::access::visits::rows::{VisitChanged, VisitRow};
 use spalla_api::people::list::PersonQuery;
-use spalla_api::{ErrorCode, PageQuery, Time};
+use spalla_api::{PageQuery, Time};
 
 pub fn routes() -> Router<Ui> {
     Router::new()
@@ -209,13 +209,7 @@ impl VisitForm {
 
 /// The buildings for which the person can enter visits.
 pub async fn buildings(client: &Client) -> Result<Vec<VisitBuilding>, ApiRefusal> {
-    match client.all(|after| ListVisitBuildings { query: PageQuery { limit: None, after } }).await {
-        Ok(all) => Ok(all.data),
-        Err(refusal) if refusal.status == 404 => {
-            Err(ApiRefusal::new(ErrorCode::Unsupported, translations::text(&client.language, "visits-older-gateway", &[])))
-        }
-        Err(refusal) => Err(refusal),
-    }
+    Ok(client.all(|after| ListVisitBuildings { query: PageQuery { limit: None, after } }).await?.data)
 }
 
 /// The building with this name, else the first.

@@ -38,7 +38,7 @@ struct ListQuery {
 }
 
 async fn list(client: Client, Query(ListQuery { after }): Query<ListQuery>) -> Result<Response, PageError> {
-    let requests = client.call_if_served(ListRequests { query: RequestQuery { limit: None, after } }).await?;
+    let requests = client.call(ListRequests { query: RequestQuery { limit: None, after } }).await?;
     let permissions = client.me().await?.permissions;
     // Input that no form can ask for is typed as YAML. Staff who can start every flow are not offered that here.
     let offers_all = ![Verb::View, Verb::Start].iter().all(|verb| permissions.contains(verb)) || permissions.contains(&Verb::Flows);
@@ -61,7 +61,7 @@ pub async fn with_form(client: &Client) -> Vec<RequestForm> {
 }
 
 async fn all_forms(client: &Client) -> Result<Vec<RequestForm>, ApiRefusal> {
-    Ok(client.call_if_served(ListRequestForms {}).await?.map(|page| page.data).unwrap_or_default())
+    Ok(client.call(ListRequestForms {}).await?.data)
 }
 
 fn input_schema(form: &RequestForm) -> &Value {

@@ -61,8 +61,8 @@ struct ExceptionRow {
 }
 
 async fn list(client: Client) -> Result<Response, PageError> {
-    let duties = client.call_if_served(ListDuties { query: PageQuery { limit: None, after: None } }).await?;
-    client.page("pages/duty.html", json!({ "duties": duties.map(|page| page.data).unwrap_or_default() })).await
+    let duties = client.call(ListDuties { query: PageQuery { limit: None, after: None } }).await?;
+    client.page("pages/duty.html", json!({ "duties": duties.data })).await
 }
 
 async fn new(client: Client) -> Result<Response, PageError> {

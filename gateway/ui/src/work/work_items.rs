@@ -6,21 +6,19 @@ use crate::forms::{self, Typed};
 use crate::settings::PendingChange;
 use crate::words::translations;
 use crate::work::{requests, work_roll_calls};
-use crate::{PageError, Ui, visits};
+use crate::{PageError, Ui};
 use axum::Router;
 use axum::extract::{Form, Path, Query};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use spalla_api::PageQuery;
 use spalla_api::devices::list::{DeviceQuery, DeviceRow, ListDevices};
 use spalla_api::flows::requests::{RequestRow, ShowMilestones};
 use spalla_api::flows::work_items::{
     CompleteWorkItem, ListWorkItems, ShowWorkItem, WorkItemCheck, WorkItemCompletion, WorkItemQuery, WorkItemResponse, WorkItemRow,
 };
 use spalla_api::registers::entries::{EntryDetails, ShowEntry};
-use spalla_api::resources::pending_changes::{ListPendingChanges, PendingChangeRow};
 use spalla_shared::field::{Field, FieldType};
 use spalla_shared::id::WorkItemId;
 
@@ -55,28 +53,17 @@ async fn show(client: Client, Path(id): Path<WorkItemId>) -> Result<Response, Pa
 
 /// `None`: it was answered or withdrawn.
 async fn find(client: &Client, id: &WorkItemId) -> Result<Option<WorkItemResponse>, ApiRefusal> {
-    let mut found = match client.call(ShowWorkItem { id: id.clone() }).await {
-        Err(refusal) if refusal.status == 404 && refusal.sites_elsewhere().is_none() => return Ok(None),
-        found => found?,
-    };
-    // An older gateway leaves it out.
-    if found.data.time_zone.is_empty() {
-        found.data.time_zone = client.zone(found.data.site.as_ref().map(|site| site.as_str())).await?;
+    match client.call(ShowWorkItem { id: id.clone() }).await {
+        Err(refusal) if refusal.status == 404 && refusal.sites_elsewhere().is_none() => Ok(None),
+        found => found.map(Some),
     }
-    Ok(Some(found))
 }
 
 async fn item_page(client: &Client, id: &WorkItemId, typed: &Typed, problem: Option<Value>) -> Result<Response, PageError> {
-    let Some(WorkItemResponse { data: item, mut visit, watch_list, mut change, may_answer, .. }) = find(client, id).await? else {
+    let Some(WorkItemResponse { data: item, visit, watch_list, change, may_answer, .. }) = find(client, id).await? else {
         // With the back button, after the answer.
         return Ok(Redirect::to("/my-work?done=work-gone").into_response());
     };
-    if may_answer.is_none() {
-        change = change_at_older_gateway(client, id).await;
-    }
-    if let Some(visit) = &mut visit {
-        visits::complete(client, visit).await?;
-    }
     let device = device(client, &item).await;
     let door_names = door_names(client, &item).await;
     let entry = entry(client, &item).await;
@@ -84,16 +71,10 @@ async fn item_page(client: &Client, id: &WorkItemId, typed: &Typed, problem: Opt
     let request = if visit.is_none() { request(client, &item).await } else { None };
     let values = json!({
         "site": visit.as_ref().and_then(|visit| visit.site.as_ref()), "item": item, "device": device, "answer": form(Some(&item), typed, &client.language),
-        "may_answer": may_answer.unwrap_or(true), "problem": problem, "change": change.map(PendingChange::from), "visit": visit,
+        "may_answer": may_answer, "problem": problem, "change": change.map(PendingChange::from), "visit": visit,
         "watch_list": watch_list, "door_names": door_names, "roll_calls": roll_calls, "request": request, "entry": entry,
     });
     client.page("pages/work_item.html", values).await
-}
-
-/// People without the permission to see changes get none.
-async fn change_at_older_gateway(client: &Client, id: &WorkItemId) -> Option<PendingChangeRow> {
-    let changes = client.all(|after| ListPendingChanges { query: PageQuery { limit: None, after } }).await.ok()?;
-    changes.data.into_iter().find(|change| change.work_items.contains(id))
 }
 
 /// What a person has asked for, if the API shows it to the caller.

@@ -90,16 +90,13 @@ pub struct GuestView {
     /// What the recipient of a delivery has chosen, or `unanswered`. For an admitted visitor: `approve`, or `coming` if the host fetches them.
     pub answer: Option<String>,
     /// `lockdown` or `evacuation`: nobody is to go in now.
-    #[serde(default)]
     pub emergency: Option<String>,
     /// What the visitor must do in an emergency. Only on their own page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub guidance: Option<crate::access::guidance::Guidance>,
     /// A door of the building has accepted the pass.
-    #[serde(default)]
     pub has_entered: bool,
     /// The visitor has checked in, and is not to go in before they have been to reception.
-    #[serde(default)]
     pub needs_reception: bool,
     pub pass: Option<PassView>,
 }

@@ -80,21 +80,16 @@ pub struct Kiosk {
     /// False: the flow of the building keeps its visits by itself, and the tablet can only register visitors.
     pub has_journeys: bool,
     /// `evacuation` or `lockdown`: the tablet checks no one in or out.
-    #[serde(default)]
     pub pause: Option<String>,
     /// What the people in the building must do in an emergency.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub guidance: Option<crate::access::guidance::Guidance>,
     /// Somebody receives visitors who name no host.
-    #[serde(default)]
     pub has_reception: bool,
     /// The company's own privacy notice.
-    #[serde(default)]
     pub privacy_text: Option<String>,
     /// Days for which a visit is kept.
-    #[serde(default)]
     pub kept_days: u32,
-    #[serde(default)]
     pub takes_photos: bool,
     /// The kinds of visit that visitors can choose.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -137,7 +132,6 @@ pub struct KioskArrival {
     /// For `/api/v1/guests/{token}`, for half an hour. Null for a flow without journeys.
     pub token: Option<String>,
     /// The visitor can add a photo.
-    #[serde(default)]
     pub asks_photo: bool,
 }
 

@@ -78,39 +78,28 @@ pub struct VisitQuery {
 pub struct VisitResponse {
     pub data: VisitRow,
     /// Oldest first.
-    #[serde(default)]
     pub steps: Vec<VisitStepRow>,
     /// What its flow waits for. A host gets only their own.
-    #[serde(default)]
     pub questions: Vec<VisitQuestion>,
     /// Its flow has stopped with an error, and waits for an operator.
-    #[serde(default)]
     pub has_incident: bool,
     /// Of the instance that handles it: running, suspended, completed, faulted or cancelled. Null if none has started, or if this gateway
     /// does not know it.
     pub instance_status: Option<String>,
     /// The visit goes on, but its pass was revoked, for example because its instance was cancelled.
-    #[serde(default)]
     pub is_pass_revoked: bool,
     /// The record of its pass in each other access control system.
-    #[serde(default)]
     pub systems: Vec<crate::access::systems::SystemRecord>,
     /// Number of other visits of this visitor that the caller can see.
-    #[serde(default)]
     pub other_visits: usize,
     /// Number of visits with this building, host, kind and start that are not over.
-    #[serde(default)]
     pub group_len: usize,
     /// This gateway has no contact with the building, so the visit may be outdated.
-    #[serde(default)]
     pub is_cut_off: bool,
     /// The caller can change, cancel and check out; and check in.
-    #[serde(default)]
     pub may_change: bool,
-    #[serde(default)]
     pub may_receive: bool,
     /// Those with which the caller can print the badge now.
-    #[serde(default)]
     pub printers: Vec<PrinterChoice>,
     pub freshness: Freshness,
 }

@@ -12,14 +12,12 @@ pub struct VisitRow {
     pub instance: String,
     pub site: Option<String>,
     /// Of the building.
-    #[serde(default)]
     pub time_zone: String,
     /// expected, waiting, inside, away, gone, refused, cancelled or missed
     pub state: String,
     /// Inside for longer than booked.
     pub overstayed: bool,
     /// The visit is over, but another system has let the visitor in again.
-    #[serde(default)]
     pub is_back: bool,
     /// For example why the visitor was refused.
     pub reason: Option<String>,
@@ -36,7 +34,6 @@ pub struct VisitRow {
     pub credential: Option<String>,
     pub changed_at: Time,
     /// This gateway has a photo of the visitor, and the caller can see it.
-    #[serde(default)]
     pub has_photo: bool,
     /// Null for a visit that its flow keeps by itself, with `visit.update`.
     pub journey: Option<JourneyRow>,
@@ -110,35 +107,26 @@ pub struct JourneyRow {
     pub admitted: bool,
     pub pass: Option<PassView>,
     /// A block keeps the visitor out, with or without a pass.
-    #[serde(default)]
     pub blocked: bool,
     /// The visit goes on, but its pass was revoked.
-    #[serde(default)]
     pub pass_revoked: bool,
     /// The building has not confirmed the last change yet. Until it does, the visit is as before there.
     pub unconfirmed: bool,
     /// The last message to the visitor was not delivered.
     pub message_failed: bool,
     /// The last badge was not printed.
-    #[serde(default)]
     pub badge_failed: bool,
     /// The answer that has admitted the visitor.
-    #[serde(default)]
     pub reply: Option<ReplyRow>,
     /// The host is being asked, and can be reminded.
-    #[serde(default)]
     pub asks_host: bool,
     /// When the host was last reminded.
-    #[serde(default)]
     pub reminded_at: Option<Time>,
     /// The pass can be sent to the visitor again.
-    #[serde(default)]
     pub can_resend_pass: bool,
     /// The check-in can be taken back.
-    #[serde(default)]
     pub can_undo_check_in: bool,
     /// A door of the building has accepted the pass.
-    #[serde(default)]
     pub has_entered: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub visit_kind: Option<VisitKindRow>,
@@ -211,7 +199,6 @@ pub struct SignatureRow {
     pub name: String,
     pub at: Time,
     /// Reception has recorded it.
-    #[serde(default)]
     pub on_paper: bool,
 }
 
@@ -227,7 +214,6 @@ pub struct VisitStepRow {
     /// The recipient of a message. Null: the visitor.
     pub to: Option<String>,
     /// What a door is for this visit: `entrance`, `room` or `car-park`.
-    #[serde(default)]
     pub place: Option<String>,
     /// A comment or a reason.
     pub text: Option<String>,
@@ -236,19 +222,12 @@ pub struct VisitStepRow {
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct VisitChanged {
     /// Of the visit; the first one of a series.
-    #[serde(default)]
     pub id: String,
     pub index: u64,
     /// It was like that before.
     pub duplicate: bool,
     /// False: the building cannot be reached. It gets the change when it can.
-    #[serde(default = "always")]
     pub confirmed: bool,
-}
-
-/// Older gateways answer only when the building has the change.
-fn always() -> bool {
-    true
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
@@ -264,18 +243,13 @@ pub struct PassView {
     /// The booked time is over: it only lets the visitor out.
     pub expired: bool,
     /// The visitor or the pass is blocked: it only lets the visitor out.
-    #[serde(default)]
     pub blocked: bool,
     /// Those of `opens` whose access control system has not confirmed the pass. They may stay closed.
-    #[serde(default)]
     pub unconfirmed: Vec<String>,
     /// Those of `opens` that open only for a QR code that their access control system makes, not for `token`.
-    #[serde(default)]
     pub other_code: Vec<String>,
     /// Doors of the visit whose access control system takes no passes. They are not in `opens`.
-    #[serde(default)]
     pub closed: Vec<String>,
     /// It has entrances, and none of them is connected.
-    #[serde(default)]
     pub entrances_offline: bool,
 }

@@ -54,14 +54,3 @@ async fn what_several_trails_record_is_counted_and_shown_once_in_its_building() 
         }
     }
 }
-
-#[tokio::test]
-async fn the_visits_of_release_0_1_are_counted_by_the_events_of_their_flows() {
-    for store in stores().await {
-        let state =
-            NodeState { online: true, at: Timestamp(0), role: String::new(), version: "0.1.0".into(), certificate_expires_at: None };
-        write(&store, [report(Some("hq"), 10, Content::Gateway(NodeId(1), state))]).await;
-        write(&store, [batch(1, 0, vec![event(1, EventClass::State, "spalla.visit.arrived")])]).await;
-        assert_eq!(store.usage_by_building(OLGA, 0, 1).await.expect("reads")[0].usage.visits, 1);
-    }
-}

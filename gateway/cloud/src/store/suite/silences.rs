@@ -59,20 +59,16 @@ async fn a_silence_that_the_other_buildings_report_too_is_one_alarm() {
 }
 
 #[tokio::test]
-async fn a_mesh_that_does_not_return_after_a_start_is_raised_within_a_minute_unless_its_release_is_slower() {
-    for (problems, expected) in [(Some(Vec::new()), [false, true, false]), (None, [false, false, true])] {
-        for store in stores().await {
-            connect(&store, &["hq"], true, 1).await;
-            let summary = SiteSummary { site: "hq".into(), problems: problems.clone(), ..Default::default() };
-            write(&store, [report(Some("hq"), SECOND_MS, Content::Summary(Box::new(summary)))]).await;
-            connect(&store, &["hq"], false, 100).await;
-            let mut raised = Vec::new();
-            for since_start_s in [30, 45, 365] {
-                let now = Timestamp((1_000 + since_start_s) * SECOND_MS);
-                raised.push(store.watch_silences(Timestamp(1_000 * SECOND_MS), now).await.expect("writes"));
-            }
-            assert_eq!(raised, expected);
+async fn a_mesh_that_does_not_return_after_a_start_is_raised_within_a_minute() {
+    for store in stores().await {
+        connect(&store, &["hq"], true, 1).await;
+        connect(&store, &["hq"], false, 100).await;
+        let mut raised = Vec::new();
+        for since_start_s in [30, 45, 365] {
+            let now = Timestamp((1_000 + since_start_s) * SECOND_MS);
+            raised.push(store.watch_silences(Timestamp(1_000 * SECOND_MS), now).await.expect("writes"));
         }
+        assert_eq!(raised, [false, true, false]);
     }
 }
 

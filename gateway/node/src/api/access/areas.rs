@@ -80,7 +80,7 @@ fn row(app: &App, state: &State, area: &Area) -> AreaRow {
     });
     AreaRow {
         name: area.name.to_string(),
-        title: Some(area.shown_title()),
+        title: area.shown_title(),
         doors: area.doors.clone(),
         anti_passback: area.anti_passback,
         interlock: area.interlock,

@@ -59,7 +59,7 @@ async fn show(app: App, principal: Principal, ShowAlarm { site, id }: ShowAlarm)
     let (_, item) = find(&app, &sight, &site, &id)?;
     let alarm = row(&app, &sight, &site, &item);
     let mut colleagues = Vec::new();
-    if alarm.may_answer == Some(true) {
+    if alarm.may_answer {
         let mesh = app.group.state().read();
         let recipients = mesh.recipients_of(&item.to, Some(&site));
         let others = recipients.filter(|person| Actor::user(&person.id) != principal.actor && !item.excludes(&person.id));
@@ -240,7 +240,7 @@ fn row(app: &App, sight: &Sight, site: &SiteId, item: &WorkItem) -> OpenAlarm {
     OpenAlarm {
         id: item.id.clone(),
         to: item.to.to_string(),
-        may_answer: Some(may_answer),
+        may_answer,
         person: person.filter(|_| may_answer || sight.sees_data(Some(site), &Actor::system())),
         at: item.created_at.into(),
         happened_at: open_alarms::happened_at(item).map(Into::into),
@@ -253,7 +253,7 @@ fn row(app: &App, sight: &Sight, site: &SiteId, item: &WorkItem) -> OpenAlarm {
         is_pass: item.data.get("credentialId").is_some_and(|pass| !pass.is_null()),
         watched_by,
         device,
-        site: Some(site.clone()),
+        site: site.clone(),
         zone: item.data.get("zone").and_then(|zone| zone.as_i64()),
         repeats: item.handling.repeats,
         repeated_at: item.handling.repeated_at.map(Into::into),

@@ -86,7 +86,7 @@ fn changed(state: &spalla_engine::State, name: &str, change: &BuildingChange) ->
         }
         site.title = title.into();
     }
-    // Without an address, a site can also be changed while some gateways run an older version.
+    // A site that never had an address does not get an empty one.
     if let Some(address) = change.address.as_deref().map(str::trim).filter(|address| !address.is_empty() || site.address.is_some()) {
         let address = address.lines().map(str::trim).collect::<Vec<_>>().join("\n");
         if address.chars().count() > Site::ADDRESS_LEN_MAX {

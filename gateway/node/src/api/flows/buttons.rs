@@ -53,7 +53,7 @@ impl<'a> ButtonRequest<'a> {
         Ok(self.app.group.state().read().choose_flows_of_button(self.button, &self.site, ready, &Value::from(&self.input)))
     }
 
-    /// False while a gateway of the previous release is in the mesh.
+    /// False until the semantics that have the buttons are in force, after an upgrade from 0.2.0 or older.
     pub fn can_press(&self) -> bool {
         self.group.state().read().rules().buttons_act_by_themselves()
     }

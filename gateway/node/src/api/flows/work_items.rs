@@ -111,7 +111,7 @@ async fn show(app: App, principal: Principal, ShowWorkItem { id }: ShowWorkItem)
     let watch_list = watch_list::entries_of(&mesh, &item, site.as_ref(), principal.person().map(AsRef::as_ref));
     let change = mesh.change_of(&id).filter(|(_, change)| sight.sees_change(&mesh, change));
     let change = change.map(|(id, change)| pending_changes::row(&mesh, id, change));
-    let may_answer = Some(sight.may_answer(&mesh, &item, site.as_ref()));
+    let may_answer = sight.may_answer(&mesh, &item, site.as_ref());
     let data = row_with_requester(&mesh, (group, site, item, requested_by));
     drop(mesh);
     let visit = instance.and_then(|instance| visits::for_question(&app, &instance));

@@ -12,6 +12,7 @@ use spalla_api::people::personal_data::{
     PersonalHistory, PersonalInstance, PersonalLastPassage, PersonalLogin, PersonalTraceLine, PersonalVisit, PreviewErasure, SharedText,
 };
 use spalla_api::{ApiError, Data, ErrorCode};
+use spalla_broker::blocking;
 use spalla_engine::core::permission::Place;
 use spalla_engine::erasure::plan::{self, Obstacle, Plan};
 use spalla_engine::erasure::subject::{Groups, Subject, SubjectKind};
@@ -127,7 +128,7 @@ async fn preview(
 
 async fn erase(app: App, principal: Principal, ErasePerson { person, body }: ErasePerson) -> Result<Data<ErasedPerson>, ApiError> {
     let plan = plan_of(&app, &principal, &person, &body).await?;
-    let erased = Some(preview_of(&app, &plan));
+    let erased = preview_of(&app, &plan);
     let erasure = plan.into_erasure(&app.group.state().read()).map_err(|obstacle| ApiError::new(ErrorCode::Conflict, obstacle.message))?;
     let pseudonym = erasure.pseudonym.to_string();
     let receipt = app.group.propose(Command::Erase { erasure, by: principal.actor.clone() }).await?;
@@ -152,7 +153,7 @@ async fn plan_of(app: &App, principal: &Principal, person: &str, Identifiers { a
 /// Reads copies of the states on another thread: it searches all of them.
 async fn with_groups<T: Send + 'static>(app: &App, read: impl FnOnce(Groups) -> T + Send + 'static) -> Result<T, ApiError> {
     let (mesh, groups) = (app.group.clone(), app.local_groups());
-    let found = tokio::task::spawn_blocking(move || {
+    let found = blocking::spawn(move || {
         let sites = groups.iter().filter(|group| group.id() != mesh.id());
         let sites: Vec<State> = sites.map(|group| group.state().read().snapshot()).collect();
         let mesh = mesh.state().read().snapshot();

@@ -41,7 +41,7 @@ pub struct AskedGateway {
 pub enum Answer {
     /// It has listed its problems.
     Listed,
-    /// It responds, but lists no problems, because it is still starting or runs an older release.
+    /// It responds, but lists no problems, because it is still starting.
     Refused,
     Silent,
 }

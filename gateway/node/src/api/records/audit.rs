@@ -227,12 +227,12 @@ fn verification(app: &App, group: &GroupId, found: Verification) -> AuditVerific
                 head,
                 checkpoint: checkpoint.map(audit_checkpoint),
                 signed,
-                group: Some(group.clone()),
+                group: group.clone(),
                 also_verified: Vec::new(),
                 without_sites: Vec::new(),
             }
         }
-        Verification::Broken { seq, reason } => AuditVerification::Broken { seq, reason, group: Some(group.clone()) },
+        Verification::Broken { seq, reason } => AuditVerification::Broken { seq, reason, group: group.clone() },
     }
 }
 

@@ -113,7 +113,7 @@ pub(in crate::api) fn row(state: &spalla_engine::State, id: &str, pending: &Pend
         work_items: pending.work_items.iter().cloned().collect(),
         resources,
         resources_omitted: len(&pending.change).checked_sub(PAGE_LEN_MAX).filter(|omitted| *omitted > 0),
-        effect: Some(change_effect::of(state, pending)),
+        effect: change_effect::of(state, pending),
     }
 }
 

@@ -21,7 +21,7 @@ pub struct Activity {
     /// By operation or stream: when it last ended, and why it failed.
     #[serde(default)]
     results: BTreeMap<String, (Timestamp, Option<Arc<str>>)>,
-    /// A hash of the connector and the parameters that were used. Release 0.1.0 sends none.
+    /// A hash of the connector and the parameters that were used.
     #[serde(default)]
     target: Option<String>,
     /// The first response after a problem.

@@ -73,9 +73,7 @@ export class Installation {
   }
 
   async #loadConnections() {
-    let rows = (await request("/api/v1/operations"))?.data;
-    // Gateways of earlier releases show operations only to those who manage connections.
-    rows ??= await Promise.all((await readList("connections")).map(async (row) => (await request(`/api/v1/connections/${row.name}`))?.data ?? row));
+    const rows = (await request("/api/v1/operations"))?.data ?? [];
     this.connections = rows.map((/** @type {Value} */ { name, title, connector, product, operations = [] }) => ({
       name,
       title: title || (name === connector ? product : `${product} (${name})`),

@@ -138,4 +138,4 @@ lockdown-end = Abriegelung von { $site } beenden
 done-lockdown = Die Abriegelung ist in Kraft. Diese Seite zeigt, welche Türen schon verriegelt sind.
 done-end-lockdown = Die Abriegelung ist beendet.
 button-flows-not-started = Diese Abläufe gehören zur Schaltfläche, und ihr Start ist nicht bestätigt: { $flows }. Erledigen Sie von Hand, was sie getan hätten.
-done-lockdown-requested = Das Gebäude hat die Anforderung, aber sein Gateway ist zu alt, um das Ergebnis zu melden. Die Leiste oben zeigt jede geltende Abriegelung.
+done-lockdown-requested = Das Gebäude hat die Anforderung, aber das Ergebnis nicht gemeldet. Die Leiste oben zeigt jede geltende Abriegelung.

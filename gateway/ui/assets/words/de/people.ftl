@@ -176,7 +176,6 @@ erasure-link = Datenschutzanfrage von Gästen oder Beschäftigten
 erasure-who = Person
 erasure-who-hint = Benutzername, Name, E-Mail-Adresse oder Telefonnummer.
 erasure-preview = Zeigen, was gelöscht würde
-erasure-too-old = Dieses Gateway kann keine Vorschau zeigen. Aktualisieren Sie es zuerst.
 erasure-matches = Wer ist gemeint?
 erasure-kind-person = Gehört zum Personal
 erasure-kind-visitor = Gast

@@ -84,8 +84,6 @@ problem-fire-panel-ignored = Die Brandfreigabe in { $place } übergeht eine Bran
 problem-fire-panel-ignored-step = Türen können geschlossen bleiben. Geben Sie dem Gebäude einen Notfallplan für den Brandfall, der kein eigenes Gerät nennt und so für jeden übrigen Brand gilt.
 problem-fire-panel-unseen = Die Brandmeldezentrale { $panel } in { $place } war noch nie verbunden
 problem-fire-panel-unseen-step = Ihre Alarme geben keine Tür frei. Prüfen Sie Verdrahtung, Netzwerk und Anmeldung.
-problem-no-list = Die Probleme von { $place } sind nicht bekannt
-problem-no-list-step = Sein Gateway hat eine ältere Version. Aktualisieren Sie es, oder verwenden Sie seine eigenen Seiten.
 
 # The mesh
 problem-restored = Die Daten wurden in den letzten drei Tagen wiederhergestellt
@@ -132,7 +130,7 @@ problem-address-stuck-step = Geräte würden es nach einem Ausfall nicht erreich
 problem-no-spare = { $place } hat keine Reserve mehr
 problem-no-spare-step = Der nächste Ausfall eines Gateways stoppt die Türen. Starten oder ersetzen Sie das Gateway, das nicht antwortet.
 problem-not-listed = Gateway { $gateway } in { $place } meldet seine Probleme nicht
-problem-not-listed-step = Es startet gerade oder hat eine ältere Version. Aktualisieren Sie es.
+problem-not-listed-step = Es startet gerade. Lesen Sie sein Protokoll, wenn das andauert.
 
 # What is declared
 problem-newer-flow = Für den fertigen Ablauf { $subject } gibt es eine neuere Fassung

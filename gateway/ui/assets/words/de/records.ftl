@@ -193,7 +193,7 @@ activity-days = { $days ->
    *[other] { $days } Tage
 }
 activity-period-wrong = Wählen Sie 1 bis 92 Tage, den ersten Tag vor dem letzten.
-activity-not-served = Für dieses Gebäude gibt es keinen Bericht, oder seine Gateways brauchen ein Update.
+activity-no-report = Für dieses Gebäude gibt es keinen Bericht.
 activity-visitors = Besucher
 activity-passages = Durchgänge
 activity-refusals = Abweisungen

@@ -3,7 +3,6 @@ nav-registers = Prozesse
 registers-processes = Mit Stationen
 registers-lists = Listen
 registers-none = Für Sie gibt es noch keinen Prozess und keine Liste.
-registers-not-served = Die Gateways dieses Gebäudes brauchen ein Update, um Prozesse zu zeigen.
 registers-set-up = Einrichten
 register-views = Ansichten
 register-view-board = Tafel

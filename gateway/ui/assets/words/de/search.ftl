@@ -10,7 +10,6 @@ find-count = { $count ->
 }
 find-nothing = Nichts Aktuelles gefunden.
 find-failed = Die Suche ist fehlgeschlagen. Drücken Sie die Eingabetaste, um sie zu wiederholen, oder laden Sie die Seite neu.
-find-old-gateway = Dieses Gateway ist zu alt für die Suche, daher werden nur Seiten gefunden. Suchen Sie in den Listen.
 find-actions = Aktionen
 find-pages = Seiten und Einstellungen
 find-entries = Offene Einträge

@@ -138,4 +138,4 @@ lockdown-end = End the lockdown of { $site }
 done-lockdown = The lockdown is in force. This page shows which doors have confirmed it.
 done-end-lockdown = The lockdown has ended.
 button-flows-not-started = These flows belong to the button, and their start is not confirmed: { $flows }. Do by hand what they would have done.
-done-lockdown-requested = The building has the request, but its gateway is too old to report the result. The bar at the top shows each lockdown that is in force.
+done-lockdown-requested = The building has the request, but has not reported the result. The bar at the top shows each lockdown that is in force.

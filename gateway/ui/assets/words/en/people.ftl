@@ -176,7 +176,6 @@ erasure-link = Privacy request of a visitor or employee
 erasure-who = Person
 erasure-who-hint = A user name, name, e-mail address or phone number.
 erasure-preview = Show what would be erased
-erasure-too-old = This gateway cannot show a preview. Upgrade it first.
 erasure-matches = Who is meant?
 erasure-kind-person = Member of staff
 erasure-kind-visitor = Visitor

@@ -84,8 +84,6 @@ problem-fire-panel-ignored = The fire release at { $place } ignores a fire alarm
 problem-fire-panel-ignored-step = Doors can stay shut. Give the building an emergency plan for a fire that names no device of its own, so that it takes every other fire.
 problem-fire-panel-unseen = The fire alarm panel { $panel } at { $place } has never connected
 problem-fire-panel-unseen-step = Its alarms release no door. Check its wiring, its network and its login.
-problem-no-list = The problems of { $place } are not known
-problem-no-list-step = Its gateway runs an older release. Upgrade it, or use its own pages.
 
 # The mesh
 problem-restored = The data was restored in the last three days
@@ -132,7 +130,7 @@ problem-address-stuck-step = Devices would not reach it after a failure. Restart
 problem-no-spare = { $place } has no spare left
 problem-no-spare-step = The next failure of a gateway stops its doors. Start or replace the gateway that does not answer.
 problem-not-listed = Gateway { $gateway } at { $place } does not report its problems
-problem-not-listed-step = It is starting, or runs an older release. Upgrade it.
+problem-not-listed-step = It is starting. If this lasts, read its log.
 
 # What is declared
 problem-newer-flow = The ready flow { $subject } has a newer version

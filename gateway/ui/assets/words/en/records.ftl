@@ -193,7 +193,7 @@ activity-days = { $days ->
    *[other] { $days } days
 }
 activity-period-wrong = Choose 1 to 92 days, with the first day before the last one.
-activity-not-served = There is no report for this building, or its gateways need an update.
+activity-no-report = There is no report for this building.
 activity-visitors = Visitors
 activity-passages = Passages
 activity-refusals = Refusals

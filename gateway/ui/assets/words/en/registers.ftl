@@ -3,7 +3,6 @@ nav-registers = Processes
 registers-processes = With stages
 registers-lists = Lists
 registers-none = There is no process or list for you yet.
-registers-not-served = The gateways of this building need an update to show processes.
 registers-set-up = Set up
 register-views = Views
 register-view-board = Board

@@ -10,7 +10,6 @@ find-count = { $count ->
 }
 find-nothing = Nothing current found.
 find-failed = The search has failed. Press Enter to try again, or reload the page.
-find-old-gateway = This gateway is too old for the search, so only pages are found. Search in the lists.
 find-actions = Actions
 find-pages = Pages and settings
 find-entries = Open entries
