@@ -106,7 +106,7 @@ use watch_list::WatchEntry;
 use watched_reading::WatchedReading;
 use work_item::WorkItem;
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, spalla_shared::SendSync)]
 pub struct State {
     pub group: GroupId,
     pub semantics: u32,
@@ -452,8 +452,7 @@ impl State {
 
     /// Rebuilds everything that is derived from the stored state, after a snapshot was read. `supported`: see [`Self::check_supported`].
     pub fn rebuild_plans(&mut self, supported: u32) -> Result<(), String> {
-        self.plans =
-            self.flows.iter().filter_map(|(key, flow)| Some((key.clone(), Arc::new(Plan::compile(&flow.document).ok()?)))).collect();
+        self.plans = self.flows.iter().filter_map(|(key, flow)| Some((key.clone(), Plan::compile_shared(&flow.document).ok()?))).collect();
         self.check_supported(supported)?;
         self.index = Index::build(self);
         self.changes = Changes::all_at(self.applied);

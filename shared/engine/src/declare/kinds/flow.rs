@@ -59,8 +59,8 @@ impl Deployable for FlowDocument {
         if context.state.flows.contains_key(&key) {
             return false;
         }
-        if let Ok(plan) = Plan::compile(&self.document) {
-            context.state.plans.insert(key.clone(), Arc::new(plan));
+        if let Ok(plan) = Plan::compile_shared(&self.document) {
+            context.state.plans.insert(key.clone(), plan);
         }
         let source = self.source.clone().filter(|_| context.state.rules().keeps_flow_sources());
         let hash = flow::hash(&self.document);
