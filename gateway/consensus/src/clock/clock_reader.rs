@@ -12,11 +12,14 @@ use std::time::{Duration, Instant};
 
 /// Interval at which the clocks of the other gateways are read.
 const READ_INTERVAL: Duration = Duration::from_secs(10);
-/// The same while the own clock is not used, and the least time between two reads.
+/// The same while the own clock is not used.
 const UNSETTLED_READ_INTERVAL: Duration = Duration::from_secs(1);
 /// The same after the start, until most of them have responded, and how often.
 const FIRST_READ_INTERVAL: Duration = Duration::from_millis(100);
 const FIRST_READS_MAX: u32 = 3;
+/// From a jump of the own clock to the next read, and so the least time between two reads. Clocks that are set together have all jumped by
+/// then.
+const STEP_READ_DELAY: Duration = Duration::from_millis(100);
 const READ_TIMEOUT: Duration = Duration::from_secs(1);
 /// A learner that is down delays the first entry after a start by this much.
 const FIRST_LEARNER_TIMEOUT: Duration = Duration::from_millis(250);
@@ -41,14 +44,16 @@ pub async fn read_other_clocks(host: Arc<ReplicaHost>) {
         }
         tokio::time::sleep(FIRST_READ_INTERVAL).await;
     }
+    tokio::time::sleep(UNSETTLED_READ_INTERVAL).await;
     loop {
-        tokio::time::sleep(UNSETTLED_READ_INTERVAL).await;
         let (voters, learners) = list_members(&host);
         let others = read_clocks(&host, &[voters, learners].concat(), READ_TIMEOUT).await;
         clock.set_references(References { others, logged: find_logged_time(&host) });
         let time = clock.read();
-        if time.doubt.is_none() && !time.is_own_clock_refused() {
-            drop(tokio::time::timeout(READ_INTERVAL - UNSETTLED_READ_INTERVAL, clock.wait_step()).await);
+        if time.doubt.is_some() || time.is_own_clock_refused() {
+            tokio::time::sleep(UNSETTLED_READ_INTERVAL).await;
+        } else if tokio::time::timeout(READ_INTERVAL, clock.wait_step()).await.is_ok() {
+            tokio::time::sleep(STEP_READ_DELAY).await;
         }
     }
 }
@@ -59,7 +64,7 @@ fn list_members(host: &ReplicaHost) -> (Vec<NodeId>, Vec<NodeId>) {
     mesh.with_metrics(|metrics| {
         let membership = metrics.membership_config.membership();
         let voters: Vec<NodeId> = membership.voter_ids().map(NodeId).collect();
-        let learners: Vec<NodeId> = membership.learner_ids().map(NodeId).take(CLOCKS_WANTED.saturating_sub(voters.len())).collect();
+        let learners: Vec<NodeId> = membership.non_write_voter_ids().map(NodeId).take(CLOCKS_WANTED.saturating_sub(voters.len())).collect();
         (voters, learners)
     })
 }

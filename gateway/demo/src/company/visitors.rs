@@ -270,7 +270,7 @@ impl Visitors {
             "from": (now + jiff::SignedDuration::from_mins(1)).to_string(),
             "until": (now + jiff::SignedDuration::from_hours(2)).to_string(),
         });
-        reqwest::Client::new().post(format!("{}/calendar/visits", self.environment.services)).json(&booking).send().await.ok()?;
+        self.environment.api.http().post(format!("{}/calendar/visits", self.environment.services)).json(&booking).send().await.ok()?;
         let query = VisitQuery { state: Some("expected".into()), search: Some(name), ..VisitQuery::default() };
         while Instant::now() < until {
             if let Ok(listed) = self.environment.api.anywhere(|| ListVisits { query: query.clone() }, until).await

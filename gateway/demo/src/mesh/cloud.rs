@@ -46,7 +46,7 @@ impl Cloud {
             format!("cloud run --listen {page} --mqtt {mqtt} --data").split(' ').map(Into::into).chain([folder.into()]).collect();
         let mut process = ServerProcess::new(arguments, folder.join("cloud.log"));
         process.start()?;
-        let http = reqwest::Client::builder().timeout(Duration::from_secs(5)).no_proxy().build()?;
+        let http = reqwest::Client::builder().timeout(Duration::from_secs(5)).no_proxy().tls_certs_only([]).build()?;
         let api = Client::http(http.clone(), &format!("http://{page}"));
         let session = log_in(&api, operator.password, &mut process).await?;
         let api = api.with_token(Some(session.clone()));

@@ -33,7 +33,12 @@ pub struct MeshApi {
 impl MeshApi {
     /// `apis`: base URL and token of each gateway.
     pub fn new(apis: Vec<(String, String)>) -> Result<Self> {
-        let http = reqwest::Client::builder().timeout(REQUEST_TIMEOUT).connect_timeout(Duration::from_secs(1)).no_proxy().build()?;
+        let http = reqwest::Client::builder()
+            .timeout(REQUEST_TIMEOUT)
+            .connect_timeout(Duration::from_secs(1))
+            .no_proxy()
+            .tls_certs_only([])
+            .build()?;
         let gateways = apis.into_iter().map(|(base, token)| Client::http(http.clone(), &base).with_token(Some(token))).collect();
         Ok(Self { http, gateways, next: AtomicUsize::new(0), sessions: Mutex::default(), logins: Default::default() })
     }

@@ -65,7 +65,7 @@ impl Seats {
         let seat = Seat {
             environment: self.environment.clone(),
             opened: self.opened.clone(),
-            http: reqwest::Client::builder().redirect(reqwest::redirect::Policy::none()).no_proxy().build()?,
+            http: reqwest::Client::builder().redirect(reqwest::redirect::Policy::none()).no_proxy().tls_certs_only([]).build()?,
             gateway: SITES.iter().position(|own| *own == site).context("There is no such building.")?,
             person: (person != "visitor").then(|| format!("{person}@example.com")),
             session: Mutex::default(),

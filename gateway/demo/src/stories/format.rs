@@ -102,8 +102,6 @@ pub enum Call {
     /// result is the last one.
     #[serde(rename = "cold-store")]
     ColdStore { until: f64, door_closed_at: Option<f64> },
-    /// Milliseconds.
-    Pause(u64),
 }
 
 #[derive(Deserialize)]

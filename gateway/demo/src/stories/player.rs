@@ -144,7 +144,6 @@ impl Player {
             Call::Set(fields) => saved.extend(fields),
             Call::Play(name) => self.play_part(&name, saved).await?,
             Call::Clock(seconds) => self.environment.move_clock(to_timestamp(seconds)).await?,
-            Call::Pause(ms) => sleep(Duration::from_millis(ms)).await,
         }
         Ok(Value::Null)
     }

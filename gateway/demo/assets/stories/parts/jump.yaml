@@ -1,9 +1,8 @@
-# Moves the clock forward to `time`. A gateway follows when it has compared its clock with the others again, which takes a second.
+# Moves the clock forward to `time`. A gateway follows when it has compared its clock with the others again.
 do:
   - { cold-store: { until: '${ .time }', door_closed_at: '${ .door_closed_at }' }, save: celsius, until: true }
   - clock: ${ .time }
   - set: { time: '${ $now - 1 | todate }' }
-  - pause: 900
   - each: [ { building: hq }, { building: plant }, { building: depot } ]
     request: { at: '${ .building }', path: '/pools/plant-docks?limit=1' }
     save: pool

@@ -61,6 +61,11 @@ do:
           instrument: ${ [ "Microscope", "Binoculars", "Camera lens" ][.repair % 3] }
           customer: ${ [ "City Clinic", "Harbour Pilots", "Studio Nord", "Forest School", "Bird Watch" ][.repair % 5] }
     until: true
+  # The monitor must see both readings of the open door before the clock jumps again.
+  - if: ${ .leaves_door_open }
+    request: { at: plant, path: /monitors/plant/cold-store }
+    save: monitor
+    until: ${ .monitor.data.state == "raised" }
   - set: { time: '${ if .leaves_door_open then .door_closed_at + 12 * 60 else $now + 1200 + .wait * 120 end }' }
   - play: jump
   - play: lorry-unload
@@ -68,3 +73,7 @@ do:
   - request: { at: hq, as: rita@example.com, path: '${ "/visits/\(.invited.data.id)/check-out" }', body: { returns: false } }
     until: true
   - play: staff-passages
+  - if: ${ .leaves_door_open }
+    request: { at: plant, path: /monitors/plant/cold-store }
+    save: monitor
+    until: ${ .monitor.data.state == "fine" }
