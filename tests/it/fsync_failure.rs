@@ -8,6 +8,9 @@ use spalla_tests::{Mesh, Node};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+/// Index of the gateway that writes a snapshot after every 100 entries.
+const OFTEN_SNAPSHOTS: usize = 2;
+
 #[tokio::test]
 async fn a_failed_fsync_of_the_log_stops_the_gateway_and_the_mesh_continues() {
     let (mut mesh, fault) = start_with_failing_fsync().await;
@@ -45,12 +48,12 @@ async fn a_failed_fsync_of_the_log_stops_the_gateway_and_the_mesh_continues() {
 #[tokio::test]
 async fn a_failed_fsync_of_the_history_or_a_snapshot_stops_the_gateway() {
     let (mut mesh, fault) = start_with_failing_fsync().await;
-    for (index, part, expected) in [(1, "history.db", "history"), (2, "snapshots", "snapshot")] {
+    for (index, part, len, expected) in [(1, "history.db", LARGE, "history"), (OFTEN_SNAPSHOTS, "snapshots", 1, "snapshot")] {
         fault.start(&mesh.nodes[index].data.join(part));
         let mut writes = 0;
         while mesh.nodes[index].is_running() {
-            assert!(writes < WRITES_MAX, "the gateway still runs after {writes} large writes, although fsync of {part} fails");
-            write_note(&mesh.nodes[0], LARGE).await;
+            assert!(writes < WRITES_MAX, "the gateway still runs after {writes} writes, although fsync of {part} fails");
+            write_note(&mesh.nodes[0], len).await;
             writes += 1;
         }
         assert_stopped(&mut mesh.nodes[index], &["this gateway stops because of a fatal error; the other gateways continue", expected])
@@ -95,6 +98,7 @@ impl FsyncFault {
 
 async fn start_with_failing_fsync() -> (Mesh, FsyncFault) {
     let mut mesh = Mesh::init(PROGRAM, &SITES);
+    mesh.configure(OFTEN_SNAPSHOTS, |config| config.peers.snapshot_every = Some(100));
     let fault = FsyncFault { library: build_library(mesh.folder.path()), trigger: mesh.folder.path().join("fsync-fails-for") };
     mesh.nodes.iter_mut().for_each(|node| node.start_with_env(&fault.env()));
     mesh.wait_ready().await;

@@ -33,9 +33,7 @@ pub struct Api {
 
 impl Api {
     pub fn new(base: impl Into<String>, token: impl Into<String>) -> Self {
-        static PROVIDER: Once = Once::new();
-        PROVIDER.call_once(spalla_broker::tls::install_provider);
-        let http = reqwest::Client::builder().timeout(TIMEOUT).pool_idle_timeout(IDLE_MAX).no_proxy().build().expect("an HTTP client");
+        let http = local_http_client().timeout(TIMEOUT).pool_idle_timeout(IDLE_MAX).build().expect("an HTTP client");
         Self { base: base.into(), token: token.into(), http }
     }
 
@@ -138,6 +136,13 @@ impl Api {
         let line = text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
         Some(line.and_then(|number| number.parse().ok()).unwrap_or_default())
     }
+}
+
+/// For plain HTTP on this machine. By default, each new client would read all root certificates of the system.
+pub fn local_http_client() -> reqwest::ClientBuilder {
+    static PROVIDER: Once = Once::new();
+    PROVIDER.call_once(spalla_broker::tls::install_provider);
+    reqwest::Client::builder().no_proxy().tls_certs_only([])
 }
 
 /// The request that starts `flow` in its default group. With a `key`, a repeated request starts no second instance.

@@ -5,9 +5,11 @@ use flate2::{Decompress, FlushDecompress};
 use rusqlite::Connection;
 use rusqlite::types::ValueRef;
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 const SQLITE_MAGIC: &[u8] = b"SQLite format 3\0";
+static EMPTY_BLOCK: [u8; 512] = [0; 512];
 
 /// How a file has a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -39,10 +41,11 @@ pub fn search(file: &Path, texts: &[&str]) -> BTreeSet<Found> {
     let bytes = std::fs::read(file).unwrap_or_default();
     let log = std::fs::read(format!("{}-wal", file.display())).unwrap_or_default();
     let mut found = BTreeSet::new();
-    if has_text(&bytes) {
+    let written = find_written_parts(&bytes);
+    if written.iter().any(|part| has_text(&bytes[part.clone()])) {
         found.insert(Found::Plain);
     }
-    for start in 0..bytes.len() {
+    for start in written.into_iter().flatten() {
         // The first byte is compared on its own, because an unoptimised build is slow at anything else.
         match bytes[start] {
             b'S' if bytes[start..].starts_with(SQLITE_MAGIC) => {
@@ -61,6 +64,22 @@ pub fn search(file: &Path, texts: &[&str]) -> BTreeSet<Found> {
         }
     }
     found
+}
+
+/// All of `bytes` but its blocks of zeros, which no text contains. They are most of a data folder: the space that the log reserves.
+fn find_written_parts(bytes: &[u8]) -> Vec<Range<usize>> {
+    let mut parts: Vec<Range<usize>> = Vec::new();
+    for (number, block) in bytes.chunks(EMPTY_BLOCK.len()).enumerate() {
+        if block == EMPTY_BLOCK {
+            continue;
+        }
+        let start = number * EMPTY_BLOCK.len();
+        match parts.last_mut() {
+            Some(part) if part.end == start => part.end += block.len(),
+            _ => parts.push(start..start + block.len()),
+        }
+    }
+    parts
 }
 
 /// As much as can be inflated, if `bytes` begin like a zlib stream.
@@ -110,4 +129,22 @@ fn add_blobs(connection: &Connection, table: &str, blobs: &mut BTreeSet<Vec<u8>>
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_text_between_zeros_is_found_at_the_edges_of_blocks_and_of_the_file() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let block_len = EMPTY_BLOCK.len();
+        for before in [0, block_len - 4, block_len - 2, 3 * block_len - 1, 3 * block_len] {
+            for after in [0, 3 * block_len] {
+                std::fs::write(file.path(), [vec![0; before], b"Zora".to_vec(), vec![0; after]].concat()).unwrap();
+                assert_eq!(search(file.path(), &["zora"]), [Found::Plain].into(), "{before}, {after}");
+                assert!(search(file.path(), &["ravi"]).is_empty());
+            }
+        }
+    }
 }
