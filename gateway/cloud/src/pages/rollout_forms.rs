@@ -103,7 +103,6 @@ async fn start(client: Client, Form(fields): Form<Vec<(String, String)>>) -> Res
         label: typed.one("label").into(),
         documents: typed.documents(),
         reason: typed.one("reason").into(),
-        signature: typed.one("signature").into(),
         full_signature: typed.one("full_signature").into(),
         // The API refuses this, and names the limit.
         soak_minutes: typed.one("soak_minutes").parse().unwrap_or(u64::MAX),
