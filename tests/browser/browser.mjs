@@ -3,7 +3,14 @@
 import { chromium } from "playwright-core";
 
 const CONTEXT = { viewport: { width: 1280, height: 860 }, locale: "en-GB", reducedMotion: "reduce" };
+// Chromium reads only the last list of disabled features, so these of Playwright's own list are repeated.
+const DISABLED_BY_PLAYWRIGHT = [
+  "AvoidCorsURLLoaderRestartOnRedirect", "AvoidUnnecessaryBeforeUnloadCheckSync", "DestroyProfileOnBrowserClose", "HttpsUpgrades", "MediaRouter",
+  "NetworkTimeServiceQuerying", "OptimizationHints", "PaintHolding", "PreconnectToSearch", "ThirdPartyStoragePartitioning",
+];
 const FLAGS = [
+  // With RenderDocument, each page of a tab gets a new frame and compositor.
+  `--disable-features=RenderDocument,${DISABLED_BY_PLAYWRIGHT}`,
   // Without a graphics card, Chromium would emulate one.
   "--disable-gpu",
   "--disable-software-rasterizer",
@@ -18,7 +25,7 @@ export async function launch({ flags = [], asksForFiles = false } = {}) {
   return browser;
 }
 
-// A page asks whether each of its twenty scripts and styles has changed, which is half the work of loading it. None changes during a test.
+// A page asks whether each of its twenty scripts and styles has changed, which slows down every load. None changes during a test.
 async function keepFiles(browser) {
   const session = await browser.newBrowserCDPSession();
   session.on("Fetch.requestPaused", async ({ requestId, responseStatusCode, responseHeaders }) => {

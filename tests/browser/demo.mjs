@@ -12,7 +12,7 @@ export const PROGRAM = process.env.SPALLA ?? new URL("../../target/debug/spalla"
 const START_TIME_MAX = 240_000;
 const HISTORY_DAY_TIME_MAX = 10_000;
 const CALM_TIME_MAX = 120_000;
-const PAUSE_MIN = 50;
+const PAUSE_MIN = 100;
 const PAUSE_MAX = 1_000;
 
 export class Demo {

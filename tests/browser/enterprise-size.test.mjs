@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, afterEach, before, test } from "node:test";
-import { Company, rollCall } from "./company/company.mjs";
+import { Company } from "./company/company.mjs";
 import { Staff } from "./company/staff.mjs";
 import { until } from "./demo.mjs";
 
@@ -120,8 +120,7 @@ test("the report counts each passage and refusal, and the records find one perso
 });
 
 test("the roll call has exactly those who came in", async () => {
-  assert.deepEqual(await rollCall(gus, "tower"), present.map(nameOf));
   await gus.open("/muster/tower");
-  assert.equal(await gus.locator("li.person").count(), PRESENT);
+  assert.deepEqual((await gus.locator("li.person .known strong").allTextContents()).sort(), present.map(nameOf));
   await gus.save("roll-call");
 });

@@ -7,11 +7,11 @@ import { board, enter, openWork, send, values } from "./company/processes.mjs";
 import { WAY_OUT } from "./company/yard.mjs";
 
 const plant = new Plant();
-let company, erp, helpdesk, yard, sam, gus, mia;
+let erp, helpdesk, yard, sam, gus, mia;
 
 before(async () => {
   await plant.start("mill", ["office", "plant"]);
-  ({ company, erp, helpdesk, yard, sam, gus, mia } = await plant.openYard());
+  ({ erp, helpdesk, yard, sam, gus, mia } = await plant.openYard());
 });
 after(() => plant.stop());
 afterEach(() => plant.assertNoProblems());

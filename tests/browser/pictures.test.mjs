@@ -30,8 +30,8 @@ const PICTURE_LEN_MAX = 60_000;
 const SCREENS = { desktop: { width: 1200, height: 900 }, tablet: { width: 960, height: 720 }, phone: { width: 390, height: 844 } };
 const HEIGHT_DEFAULT = 640;
 const MARGIN = 12;
-// Only for the looks of lists and figures.
-const HISTORY_DAYS = WRITES_DOCS ? 7 : 0;
+// The rules and the monitor come with the first day. The others only fill lists and figures.
+const HISTORY_DAYS = WRITES_DOCS ? 7 : 1;
 const STEP_TIME_MAX = 20_000;
 // emergency-screens.test.mjs and hospital-emergency.test.mjs take these.
 const OF_EMERGENCIES = ["fire-employee", "fire-guard", "fire-warden", "start-emergency", "emergency-plan"];

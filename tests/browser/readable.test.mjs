@@ -33,7 +33,6 @@ do:
 let demo, olga;
 before(async () => {
   demo = await Demo.start();
-  olga = await demo.as("olga", { locale: "en-US" });
 });
 after(() => demo?.stop());
 
@@ -55,6 +54,7 @@ test("without a history, the demo has no problem, and the links of its start pag
 
 test("a monitor whose readings are elsewhere names the building to ask, and its form the titles of buildings", async () => {
   await demo.declare(RESOURCES);
+  olga = await demo.as("olga", { locale: "en-US" });
   assert.match(await read(olga, "/monitors/plant/cold-store"), /Use the gateway of: Plant/);
   assert.equal(await olga.locator("main .banner.bad").count(), 0);
   await screenshot(olga, "readable-monitor");

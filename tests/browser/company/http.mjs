@@ -17,7 +17,8 @@ export const textOf = (elements) => elements.text().replace(/\s+/g, " ").trim();
 
 // Returns the page as a function of cheerio, which selects elements. What the browser shows stays as it is.
 export async function read(page, path) {
-  return parse(page, await page.request.get(page.addressOf(path), { headers: LANGUAGE }));
+  // As a browser does, it asks again if the gateway closes an idle connection at that moment.
+  return parse(page, await page.request.get(page.addressOf(path), { headers: LANGUAGE, maxRetries: 1 }));
 }
 
 // Sends the form that has the first of `values`, and returns the page that confirms it. A person must be able to enter each of `values`;
