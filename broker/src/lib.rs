@@ -8,6 +8,7 @@
 //!
 //! This is the only crate that depends on rumqttd and rumqttc.
 
+pub mod blocking;
 pub mod client;
 pub mod clock;
 pub mod connection_quota;

@@ -64,7 +64,7 @@ pub const EVERY_MIN_MS: u64 = 30_000;
 pub const TIMEOUT_DEFAULT_MS: u64 = 15_000;
 pub const TIMEOUT_MAX_MS: u64 = 120_000;
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, crate::SendSync)]
 #[serde(deny_unknown_fields)]
 pub struct Connector {
     pub name: Arc<str>,

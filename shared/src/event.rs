@@ -23,7 +23,7 @@ pub const TELEMETRY: &str = "spalla.telemetry.";
 pub const CHANGED: &str = "spalla.changed.";
 
 /// A CloudEvent. (`source`, `id`) is unique and is the deduplication key.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, crate::SendSync)]
 pub struct Event {
     pub id: Arc<str>,
     /// URI reference. Devices: `/sites/<site>/devices/<name>`. Webhooks: `webhook:<name>`. Feeds: `connection:<name>`.

@@ -36,4 +36,5 @@ pub mod webhook;
 pub use calendar::{cron, public_holidays, time, time_zone};
 pub use encoding::{envelope, small_map};
 pub use protocol::{cloud_messages, error_code, freshness, health};
+pub use spalla_send_sync::SendSync;
 pub use text::{csv_text, diff, json_pointer, moment, outside_text, search_text, suggest, text_file, unicode, uri_template, yaml};

@@ -113,7 +113,7 @@ pub trait Variant: Declaration + Clone + PartialEq + Into<Resource> {
 /// Defines [`Resource`] and [`ResourceKind`] from one list of names, variants and structs.
 macro_rules! kinds {
     ($($name:literal => $variant:ident($type:ty),)*) => {
-        #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+        #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, crate::SendSync)]
         #[serde(tag = "kind")]
         pub enum Resource {
             #[serde(rename = "flow")]

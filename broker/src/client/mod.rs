@@ -103,7 +103,7 @@ pub(crate) const OUTSTANDING_MAX: usize = 100;
 const EVENTS_MAX: usize = 1024;
 
 /// Handle to a client; clones refer to the same client. It closes on `disconnect` or when the last handle is dropped.
-#[derive(Clone)]
+#[derive(Clone, spalla_shared::SendSync)]
 pub struct Client {
     shared: Arc<Shared>,
     _close: Arc<CloseOnDrop>,

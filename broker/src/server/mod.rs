@@ -147,7 +147,7 @@ pub struct Addresses {
 }
 
 /// Handle to a running broker; clones refer to the same broker. It stops on `shutdown` or when the last handle is dropped.
-#[derive(Clone)]
+#[derive(Clone, spalla_shared::SendSync)]
 pub struct Broker {
     pub(crate) core: Arc<Core>,
     addresses: Addresses,

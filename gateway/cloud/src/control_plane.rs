@@ -31,6 +31,7 @@ const REVOKED_WITHIN_MS: i64 = 600_000;
 /// Events that are deleted at a time, so that new ones do not wait.
 const DELETED_MAX: usize = 5_000;
 
+#[derive(spalla_shared::SendSync)]
 pub struct ControlPlane {
     pub broker: Broker,
     pub store: Store,

@@ -95,7 +95,7 @@ pub enum HistoryError {
 }
 
 /// A cheap handle. Dropping the last one waits until the writer has written all queued records.
-#[derive(Clone)]
+#[derive(Clone, spalla_shared::SendSync)]
 pub struct History {
     inner: Arc<Inner>,
 }

@@ -26,7 +26,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::num::NonZeroU16;
 use std::path::PathBuf;
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize, spalla_shared::SendSync)]
 #[serde(deny_unknown_fields)]
 pub struct Config {
     /// Where it was read from, absolute.

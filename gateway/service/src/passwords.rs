@@ -5,6 +5,7 @@ use argon2::Argon2;
 use argon2::password_hash::{PasswordVerifier, phc::PasswordHash};
 use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
+use spalla_broker::blocking;
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::RangeInclusive;
 use std::sync::{Arc, OnceLock};
@@ -73,7 +74,7 @@ pub fn hash_generated(password: &str) -> Result<String, String> {
 /// As [`hash`], outside the async threads.
 pub async fn hash_in_background(password: &str) -> Result<Arc<str>, String> {
     let password = password.to_owned();
-    tokio::task::spawn_blocking(move || hash(&password)).await.map_err(|error| error.to_string())?.map(Arc::from)
+    blocking::spawn(move || hash(&password)).await.map_err(|error| error.to_string())?.map(Arc::from)
 }
 
 impl Default for PasswordChecker {
@@ -103,7 +104,7 @@ impl PasswordChecker {
             return PasswordCheck::Correct;
         }
         let (hash, password) = (hash.to_owned(), password.to_vec());
-        let is_correct = tokio::task::spawn_blocking(move || {
+        let is_correct = blocking::spawn(move || {
             let _permit = permit;
             let parsed = PasswordHash::new(&hash);
             let is_correct = parsed.as_ref().is_ok_and(|hash| Argon2::default().verify_password(&password, hash).is_ok());
@@ -128,9 +129,7 @@ impl PasswordChecker {
         static DUMMY_HASH: OnceLock<String> = OnceLock::new();
         if DUMMY_HASH.get().is_none() {
             // Computed once, outside the async threads like all hashes.
-            tokio::task::spawn_blocking(|| DUMMY_HASH.get_or_init(|| hash("placeholder for unknown logins").unwrap_or_default()))
-                .await
-                .ok();
+            blocking::spawn(|| DUMMY_HASH.get_or_init(|| hash("placeholder for unknown logins").unwrap_or_default())).await.ok();
         }
         match self.check("", DUMMY_HASH.get().map_or("", String::as_str), password).await {
             PasswordCheck::Busy => PasswordCheck::Busy,

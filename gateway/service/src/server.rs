@@ -13,6 +13,7 @@ use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::graceful::GracefulShutdown;
 use hyper_util::service::TowerToHyperService;
 use serde::{Deserialize, Serialize};
+use spalla_broker::blocking;
 use spalla_broker::connection_quota::ConnectionQuota;
 use spalla_broker::tls::ServerTls;
 use std::io;
@@ -211,7 +212,7 @@ fn reloading_acceptor(tls: &Tls) -> Result<watch::Receiver<TlsAcceptor>, StartEr
 }
 
 async fn reload(tls: Tls, acceptor_tx: &watch::Sender<TlsAcceptor>) {
-    match tokio::task::spawn_blocking(move || tls_acceptor(&tls)).await {
+    match blocking::spawn(move || tls_acceptor(&tls)).await {
         Ok(Ok(acceptor)) => {
             acceptor_tx.send_replace(acceptor);
             tracing::info!("certificate of the HTTP listener reloaded");

@@ -5,6 +5,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
+use spalla_broker::blocking;
 use spalla_shared::problem::Problem;
 use spalla_shared::time::Timestamp;
 use std::path::{Path, PathBuf};
@@ -34,7 +35,7 @@ impl Webhook {
     /// the secret can be replaced without a restart.
     pub async fn signature_headers(&self, key: &str, body: &str, now: Timestamp) -> Result<Vec<(&'static str, String)>, Problem> {
         let Some(path) = self.secret_file.clone() else { return Ok(Vec::new()) };
-        let secret = tokio::task::spawn_blocking(move || read_secret(&path)).await.map_err(|error| error.to_string()).flatten();
+        let secret = blocking::spawn(move || read_secret(&path)).await.map_err(|error| error.to_string()).flatten();
         let secret = secret.map_err(|error| Problem::standard("configuration", 500, format!("notify.secret_file: {error}")))?;
         // A full stop separates the signed parts.
         let id = key.replace('.', "-");

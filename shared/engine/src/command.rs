@@ -51,7 +51,7 @@ pub struct Entry {
     pub command: Command,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, spalla_shared::SendSync)]
 pub enum Command {
     /// Creates or updates resources: all of them or none.
     Deploy {

@@ -14,7 +14,7 @@ use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, spalla_shared::SendSync)]
 pub struct Record {
     pub index: u64,
     /// Position among the records of the entry.

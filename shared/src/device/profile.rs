@@ -15,7 +15,7 @@ pub const EXPIRY_DEFAULT_MS: u64 = 30_000;
 /// Longer than devices need to reconnect after a fault of the network.
 const LOST_AFTER_DEFAULT_MS: u64 = 60_000;
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, crate::SendSync)]
 #[serde(deny_unknown_fields)]
 pub struct Profile {
     pub name: Arc<str>,

@@ -8,7 +8,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, crate::SendSync)]
 #[serde(deny_unknown_fields)]
 pub struct Person {
     /// The id in `user:<id>`: an e-mail address, a user name or an employee number.

@@ -1,11 +1,9 @@
 //! Compares two documents line by line, as YAML.
 
 use serde_json::Value;
-use similar::{Algorithm, ChangeTag, TextDiff};
-use std::time::Duration;
+use similar::ChangeTag;
+use similar::algorithms::{Capture, Compact, Replace, myers};
 
-/// After this time, the rest counts as replaced.
-const TIME_MAX: Duration = Duration::from_millis(200);
 /// Unchanged lines around a change.
 const CONTEXT: usize = 3;
 
@@ -23,19 +21,23 @@ pub fn lines(before: &Value, after: &Value) -> Vec<Line> {
     }
     let text = |document: &Value| if document.is_null() { String::new() } else { crate::yaml::text(document) };
     let (before, after) = (text(before), text(after));
-    let diff = TextDiff::configure().algorithm(Algorithm::Myers).timeout(TIME_MAX).diff_lines(&*before, &*after);
+    let before: Vec<&str> = before.split_terminator('\n').collect();
+    let after: Vec<&str> = after.split_terminator('\n').collect();
+    // `TextDiff` would bring all algorithms into the program: 2 MB. This one limits its search as Git does, so it needs no deadline.
+    let mut operations = Compact::new(Replace::new(Capture::new()), &before, &after);
+    let Ok(()) = myers::diff(&mut operations, &before, 0..before.len(), &after, 0..after.len());
     let mut lines = Vec::new();
-    for group in diff.grouped_ops(CONTEXT) {
+    for group in operations.into_inner().into_inner().into_grouped_ops(CONTEXT) {
         if !lines.is_empty() {
             lines.push(Line { sign: "…", text: String::new() });
         }
-        for change in group.iter().flat_map(|operation| diff.iter_changes(operation)) {
+        for change in group.iter().flat_map(|operation| operation.iter_changes(&before, &after)) {
             let sign = match change.tag() {
                 ChangeTag::Insert => "+",
                 ChangeTag::Delete => "-",
                 ChangeTag::Equal => " ",
             };
-            lines.push(Line { sign, text: change.value().trim_end_matches('\n').to_owned() });
+            lines.push(Line { sign, text: change.value().to_owned() });
         }
     }
     lines

@@ -9,6 +9,7 @@ use axum::http::header;
 use serde_json::{Value, json};
 use spalla_api::ApiError;
 use spalla_api::content::Raw;
+use spalla_broker::blocking;
 use spalla_systems::table_export::{Format, push_csv, workbook};
 use std::io;
 
@@ -82,7 +83,7 @@ impl Export {
                 return Err(ApiError::invalid(message));
             }
         }
-        let written = tokio::task::spawn_blocking(move || workbook("Events", &COLUMNS, COLUMNS.len(), &rows)).await;
+        let written = blocking::spawn(move || workbook("Events", &COLUMNS, COLUMNS.len(), &rows)).await;
         written.map_err(ApiError::internal)?.map_err(ApiError::internal)
     }
 

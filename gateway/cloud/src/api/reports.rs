@@ -9,6 +9,7 @@ use jiff::Timestamp;
 use jiff::civil::Date;
 use spalla_api::content::Raw;
 use spalla_api::{ApiError, Data};
+use spalla_broker::blocking;
 use spalla_shared::time::signed::HOUR_MS;
 use spalla_systems::table_export::{Format, push_csv, workbook};
 use std::collections::BTreeMap;
@@ -89,7 +90,7 @@ async fn file(name: &str, format: &str, lines: Vec<ReportLine>) -> Result<Report
             out.into_bytes()
         }
         Format::Xlsx => {
-            let written = tokio::task::spawn_blocking(move || workbook("Usage", &COLUMNS, 2, &rows)).await;
+            let written = blocking::spawn(move || workbook("Usage", &COLUMNS, 2, &rows)).await;
             written.map_err(ApiError::internal)?.map_err(ApiError::internal)?
         }
     };

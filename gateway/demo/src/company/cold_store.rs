@@ -2,6 +2,7 @@
 
 use crate::mesh::environment::{Environment, SITES};
 use anyhow::{Context, Result};
+use spalla_broker::blocking;
 use spalla_broker::clock;
 use spalla_history::readings::{MINUTES_PER_DAY, Readings, TailRow};
 use spalla_shared::id::{DeviceId, NodeId};
@@ -46,7 +47,7 @@ pub async fn record(environment: &Environment, until: Timestamp, door_closed_at:
         TailRow { gateway: NodeId(index as u64 + 1), minute, values: vec![(format!("{SENSOR}/temperature"), thousandths)] }
     };
     let rows: Vec<TailRow> = (clock::wall_now().millis() / MINUTE_MS..=until.millis() / MINUTE_MS + MINUTES_AHEAD).map(row).collect();
-    Ok(tokio::task::spawn_blocking(move || readings.append(&site, &rows)).await??)
+    Ok(blocking::spawn(move || readings.append(&site, &rows)).await??)
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ use crate::{AuditRow, Deleted, Gap, GapPage, History, HistoryError, Kind, Positi
 use async_trait::async_trait;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use spalla_broker::blocking;
 use spalla_broker::clock::wall_now;
 use spalla_broker::rpc::{self, Request, RpcError, Service};
 use spalla_consensus::Mesh;
@@ -309,7 +310,7 @@ impl Backfill {
         write: impl FnOnce(&History, &GroupId) -> Result<usize, HistoryError> + Send + 'static,
     ) -> Result<usize, FetchError> {
         let (history, group) = (self.history.clone(), self.group.clone());
-        let result = tokio::task::spawn_blocking(move || write(&history, &group)).await;
+        let result = blocking::spawn(move || write(&history, &group)).await;
         Ok(result.map_err(|error| HistoryError::Stopped(error.to_string()))??)
     }
 

@@ -18,6 +18,7 @@ use crate::{Deleted, HistoryError, PolicyReplay};
 use parking_lot::Mutex;
 use rusqlite::Connection;
 use rusqlite::backup::{Backup, StepResult};
+use spalla_broker::blocking;
 use spalla_engine::State;
 use spalla_shared::id::{DeviceId, GroupId, InstanceId};
 use spalla_shared::resource::Policy;
@@ -38,7 +39,7 @@ const PAGES_AT_ONCE: i32 = 1_000;
 /// Waits until what was appended before is in the file.
 pub type Settle = Arc<dyn Fn() + Send + Sync>;
 
-#[derive(Clone)]
+#[derive(Clone, spalla_shared::SendSync)]
 pub struct Reader {
     inner: Arc<Inner>,
 }
@@ -260,7 +261,7 @@ impl Reader {
 
     async fn commit(&self) -> Result<(), HistoryError> {
         let settle = self.inner.settle.clone();
-        tokio::task::spawn_blocking(move || settle()).await.map_err(|error| HistoryError::Stopped(error.to_string()))
+        blocking::spawn(move || settle()).await.map_err(|error| HistoryError::Stopped(error.to_string()))
     }
 
     /// For the rare queries that read only the file. The commit costs a write to the disk.
@@ -287,7 +288,7 @@ impl Reader {
         let inner = self.inner.clone();
         let permit = self.inner.permits[lane as usize].clone().acquire_owned().await.map_err(|_| HistoryError::Stopped("closed".into()))?;
         let (_cancel, running) = cancellable();
-        let task = tokio::task::spawn_blocking(move || {
+        let task = blocking::spawn(move || {
             // Until the thread is free, also if the caller has gone.
             let _permit = permit;
             let recent = inner.recent.entries();

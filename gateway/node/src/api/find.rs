@@ -12,6 +12,7 @@ use spalla_api::find::{Find, MatchTotals, Matches, MatchingEntry, TEXT_LEN_MAX};
 use spalla_api::names::Search;
 use spalla_api::people::list::{ListPeople, PersonQuery, PersonRow};
 use spalla_api::{ApiError, Page, Read};
+use spalla_broker::blocking;
 
 const LIMIT_DEFAULT: usize = 5;
 const LIMIT_MAX: usize = 50;
@@ -94,7 +95,7 @@ async fn find_people(app: &App, principal: &Principal, text: &str, limit: usize)
 }
 
 async fn find_entries(app: App, principal: Principal, text: String, limit: usize) -> Result<Page<MatchingEntry>, ApiError> {
-    tokio::task::spawn_blocking(move || registers::find_entries(&app, &principal, &text, limit)).await.map_err(ApiError::internal)?
+    blocking::spawn(move || registers::find_entries(&app, &principal, &text, limit)).await.map_err(ApiError::internal)?
 }
 
 async fn find_devices(app: &App, principal: &Principal, text: &str, limit: usize) -> Result<Best<DeviceRow>, ApiError> {

@@ -5,6 +5,7 @@ use axum::http::header;
 use serde::Serialize;
 use spalla_api::ApiError;
 use spalla_api::content::Raw;
+use spalla_broker::blocking;
 use spalla_engine::{ClientAuditAction, ClientAuditEntry, Command};
 use spalla_shared::id::Actor;
 use spalla_systems::table_export::{Format, mixed_workbook, push_csv};
@@ -57,7 +58,7 @@ impl<Row: Send + 'static> Table<Row> {
                 }
             }
         };
-        let file = tokio::task::spawn_blocking(write).await;
+        let file = blocking::spawn(write).await;
         let file = file.map_err(ApiError::internal)?.map_err(ApiError::internal)?;
         let disposition = format!("attachment; filename=\"{name}.{}\"", format.extension());
         Ok(Raw::new(([(header::CONTENT_TYPE, format.content_type().to_owned()), (header::CONTENT_DISPOSITION, disposition)], file)))

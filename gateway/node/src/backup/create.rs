@@ -7,6 +7,7 @@ use super::restore::check_history;
 use crate::config::Config;
 use crate::declare::person_erasure::Erasures;
 use crate::files::{self, Folder};
+use spalla_broker::blocking;
 use spalla_broker::clock::wall_now;
 use spalla_consensus::{GroupRef, GroupSnapshot, Mesh, offline_recovery};
 use spalla_engine::erasure::erase_before_restore;
@@ -82,8 +83,7 @@ pub async fn create(config: &Config, mesh: &Mesh, history: &History, turn: &Turn
 /// The work goes on if the client disconnects. It keeps the turn, so that a client that retries cannot fill the disk with copies.
 async fn run_blocking<T: Send + 'static>(turn: &Turn, work: impl FnOnce() -> T + Send + 'static) -> Result<T, BackupError> {
     let turn = turn.clone();
-    let (result, _turn) =
-        tokio::task::spawn_blocking(move || (work(), turn)).await.map_err(|error| BackupError::Failed(error.to_string()))?;
+    let (result, _turn) = blocking::spawn(move || (work(), turn)).await.map_err(|error| BackupError::Failed(error.to_string()))?;
     Ok(result)
 }
 

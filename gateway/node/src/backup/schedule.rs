@@ -9,6 +9,7 @@ use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use spalla_api::Time;
 use spalla_api::mesh::backup::StoredBackups;
+use spalla_broker::blocking;
 use spalla_history::History;
 use spalla_shared::id::GroupId;
 use spalla_shared::resource::BackupSchedule;
@@ -87,7 +88,7 @@ impl ScheduledBackups {
     /// Puts the content of the folder into the status of this gateway. Returns whether it lacks a backup since `due_since`.
     async fn report(&self, due_since: Option<Timestamp>, problem: Option<String>) -> bool {
         let folder = self.folder();
-        let files = tokio::task::spawn_blocking(move || stored(&folder)).await.unwrap_or_default();
+        let files = blocking::spawn(move || stored(&folder)).await.unwrap_or_default();
         // A file from a clock that was ahead must not stand in for the next backups.
         let (folder, now) = (self.folder(), Timestamp::now());
         let newest = files.iter().find(|file| file.at <= now);
@@ -113,7 +114,7 @@ impl ScheduledBackups {
         drop(mesh);
         // `create` has verified an encrypted backup, which only its recipients can read.
         let (folder, is_readable) = (self.folder(), self.config.backup.encrypt_to.is_empty());
-        let stored = tokio::task::spawn_blocking(move || {
+        let stored = blocking::spawn(move || {
             let _temporary = temporary;
             if is_readable {
                 check_audit(&BackupFile::open(&made, None)?, &GroupId::mesh())?;

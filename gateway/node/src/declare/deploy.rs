@@ -3,6 +3,7 @@
 
 use crate::declare::supported_semantics;
 use spalla_api::ApiError;
+use spalla_broker::blocking;
 use spalla_consensus::{GroupRef, ProposeError, Receipt, is_large_deploy};
 use spalla_engine::core::semantics;
 use spalla_engine::declare::deploy::STALE;
@@ -124,7 +125,7 @@ pub(super) async fn give_way(group: &GroupRef) {
 
 /// Runs long work on a thread of its own, so that it delays no other request.
 pub async fn in_background<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
-    match tokio::task::spawn_blocking(work).await.map_err(tokio::task::JoinError::try_into_panic) {
+    match blocking::spawn(work).await.map_err(tokio::task::JoinError::try_into_panic) {
         Ok(result) => result,
         Err(Ok(panic)) => std::panic::resume_unwind(panic),
         // The runtime is shutting down, and drops this task too.

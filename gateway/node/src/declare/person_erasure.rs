@@ -7,6 +7,7 @@
 //! | store of the broker | messages are deleted; the file is written anew |
 //! | log and snapshots | deleted up to the erasure, see [`purge_logs`] |
 
+use spalla_broker::blocking;
 use spalla_broker::clock::wall_now;
 use spalla_broker::message::Message;
 use spalla_broker::server::Broker;
@@ -100,7 +101,7 @@ impl Eraser {
                 forget_at = wall_now().plus(DAY_MS);
                 let (history, erasures) = (self.history.clone(), Erasures::of(&groups));
                 let forget = move || history.keep_progress_of(erasures.people.iter().chain(&erasures.expiries));
-                if let Ok(Err(error)) = tokio::task::spawn_blocking(forget).await {
+                if let Ok(Err(error)) = blocking::spawn(forget).await {
                     tracing::warn!(%error, "cannot delete the progress of old erasures; it will be retried in a day");
                 }
             }
@@ -125,8 +126,7 @@ impl Eraser {
             }
             if Instant::now() >= repeat_at && known.iter().any(|mark| *mark != (0, 0)) {
                 let (eraser, erasures) = (self.clone(), Erasures::of(&groups));
-                let erased =
-                    tokio::task::spawn_blocking(move || erase(&eraser, &erasures, is_unfinished).map_err(|error| error.to_string()));
+                let erased = blocking::spawn(move || erase(&eraser, &erasures, is_unfinished).map_err(|error| error.to_string()));
                 is_unfinished = erased.await.unwrap_or_else(|error| Err(error.to_string())).unwrap_or_else(|error| {
                     tracing::error!(error, "cannot erase people from the files of this gateway; it will be retried");
                     true

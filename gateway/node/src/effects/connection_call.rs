@@ -10,6 +10,7 @@
 //! last attempt is over before it looks or sends.
 
 use super::context::ExecutorContext;
+use spalla_broker::blocking;
 use spalla_engine::state::effect::{Attempt, ConnectionRequest, Repeat};
 use spalla_engine::{Accepted, Command, Effect, Outcome};
 use spalla_shared::connector::{
@@ -249,9 +250,7 @@ impl Running<'_> {
             return self.operation.result(&exchange.answer, &self.call);
         }
         let (operation, answer, call) = (self.operation.clone(), exchange.answer.clone(), self.call.clone());
-        tokio::task::spawn_blocking(move || operation.result(&answer, &call))
-            .await
-            .map_err(|error| Failure::Unreadable(error.to_string()))?
+        blocking::spawn(move || operation.result(&answer, &call)).await.map_err(|error| Failure::Unreadable(error.to_string()))?
     }
 
     /// Sends the preparing requests, and returns their cookies. They can be repeated whatever happens. `Err`: this attempt has ended.

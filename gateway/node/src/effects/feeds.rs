@@ -9,6 +9,7 @@ mod changes;
 
 use crate::effects::Connections;
 use changes::{changes, drop_mangled_cards, split};
+use spalla_broker::blocking;
 use spalla_consensus::{GroupRef, ProposeError};
 use spalla_engine::declare::deploy::STALE;
 use spalla_engine::state::feed::FeedState;
@@ -225,7 +226,7 @@ impl Run {
             }
             let declared = connection.clone();
             // A large page takes seconds, which a thread of the runtime owes to doors.
-            let read = tokio::task::spawn_blocking(move || {
+            let read = blocking::spawn(move || {
                 let mut page = feed.read(&exchange.answer, &position)?;
                 filter.iter().try_for_each(|filter| page.filter(filter))?;
                 if feed.feed.into.is_some() {

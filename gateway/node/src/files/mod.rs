@@ -18,6 +18,7 @@ pub use quota::UPLOADED_MAX;
 
 use bytes::Bytes;
 use parking_lot::Mutex;
+use spalla_broker::blocking;
 use spalla_consensus::Mesh;
 use spalla_shared::id::SiteId;
 use spalla_shared::resource::FileId;
@@ -68,7 +69,7 @@ impl Files {
     /// Stores a file here, and at other gateways if they can be reached.
     pub async fn put(&self, content: Bytes) -> io::Result<FileId> {
         let files = self.clone();
-        let id = tokio::task::spawn_blocking(move || files.write(&content)).await.map_err(io::Error::other)??;
+        let id = blocking::spawn(move || files.write(&content)).await.map_err(io::Error::other)??;
         if let Some(mesh) = self.mesh.upgrade() {
             transfer::spread(&mesh, id).await;
         }
@@ -96,7 +97,7 @@ impl Files {
     /// `None`: neither this gateway has it, nor one that can be reached.
     pub async fn get(&self, id: &FileId) -> Option<Vec<u8>> {
         let (folder, id) = (self.folder.clone(), *id);
-        match tokio::task::spawn_blocking(move || folder.read(&id)).await.ok()? {
+        match blocking::spawn(move || folder.read(&id)).await.ok()? {
             Some(content) => Some(content),
             None => transfer::fetch(&*self.mesh.upgrade()?, &self.folder, id).await,
         }
@@ -143,7 +144,7 @@ impl Files {
 
 async fn list(folder: &Folder) -> BTreeSet<FileId> {
     let folder = folder.clone();
-    tokio::task::spawn_blocking(move || folder.list()).await.unwrap_or_default()
+    blocking::spawn(move || folder.list()).await.unwrap_or_default()
 }
 
 /// Updates `unused`, and returns the files to delete.

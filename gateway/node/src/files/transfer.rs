@@ -6,6 +6,7 @@ use bytes::Bytes;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use rand::seq::SliceRandom;
+use spalla_broker::blocking;
 use spalla_broker::rpc::{self, RpcError, Service};
 use spalla_consensus::Mesh;
 use spalla_shared::id::{NodeId, SiteId};
@@ -93,7 +94,7 @@ async fn fetch_from(mesh: &Mesh, node: NodeId, folder: &Folder, id: FileId) -> O
         }
         folder.write(&content).inspect_err(|error| tracing::warn!(file = %id, %error, "cannot store a file")).ok().map(|_| content)
     };
-    tokio::task::spawn_blocking(store).await.ok()?
+    blocking::spawn(store).await.ok()?
 }
 
 /// Handles the requests of other gateways.
@@ -108,7 +109,7 @@ impl Service for FileService {
         match method {
             READ => {
                 let ((id, offset), folder): ((FileId, u64), _) = (rpc::decode_request(&body)?, self.folder.clone());
-                let part = tokio::task::spawn_blocking(move || folder.read_part(&id, offset, PART_LEN)).await;
+                let part = blocking::spawn(move || folder.read_part(&id, offset, PART_LEN)).await;
                 let part = part.map_err(|error| RpcError::Failed(error.to_string()))?;
                 part.map(Bytes::from).map_err(|error| RpcError::Rejected(error.to_string()))
             }

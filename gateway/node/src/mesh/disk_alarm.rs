@@ -1,6 +1,7 @@
 //! Warns when the disk of this gateway fills up: in the log of the process, and with an event for flows and the cloud. `spalla mesh status` shows
 //! the same levels.
 
+use spalla_broker::blocking;
 use spalla_broker::clock::wall_now;
 use spalla_consensus::GroupRef;
 use spalla_engine::Command;
@@ -38,7 +39,7 @@ pub async fn watch_disk(group: GroupRef, node: NodeId, site: SiteId, data: PathB
     let mut alarm = None;
     loop {
         let folder = data.clone();
-        let disk = tokio::task::spawn_blocking(move || disk_space(&folder)).await.ok().flatten();
+        let disk = blocking::spawn(move || disk_space(&folder)).await.ok().flatten();
         if let Some(disk) = disk {
             let next = next_alarm(alarm, disk);
             if let Some(level) = next.filter(|next| alarm.is_none_or(|alarm| *next < alarm)) {

@@ -14,6 +14,7 @@ pub use service::{MonitorService, PREFIX};
 use crate::devices::telemetry::{Quality, Telemetry};
 use futures::future::join_all;
 use service::GetLive;
+use spalla_broker::blocking;
 use spalla_broker::clock::wall_now;
 use spalla_broker::rpc::{self, Request, RpcError};
 use spalla_consensus::{GroupRef, Mesh};
@@ -98,7 +99,7 @@ impl Monitors {
         work: impl FnOnce(&Readings) -> Result<T, ReadingsError> + Send + 'static,
     ) -> anyhow::Result<T> {
         let readings = self.readings.clone();
-        Ok(tokio::task::spawn_blocking(move || work(&readings)).await??)
+        Ok(blocking::spawn(move || work(&readings)).await??)
     }
 
     fn site_group(&self, site: &SiteId) -> Option<GroupRef> {

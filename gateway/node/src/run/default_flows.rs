@@ -1,5 +1,6 @@
 //! Deploys the flows of the library that the pages depend on, so that a new or upgraded mesh has them without any step.
 
+use spalla_broker::blocking;
 use spalla_consensus::{GroupRef, ProposeError};
 use spalla_engine::declare::deploy::STALE;
 use spalla_engine::declare::validation;
@@ -21,7 +22,7 @@ pub async fn deploy_default_flows(group: GroupRef) {
     while leadership.wait_for(|leadership| leadership.is_self).await.is_ok() {
         // Compiling takes too long for a thread of the runtime.
         let state = group.state().read().snapshot();
-        let command = match tokio::task::spawn_blocking(move || deployment(&state)).await {
+        let command = match blocking::spawn(move || deployment(&state)).await {
             Ok(None) | Err(_) => return,
             Ok(Some(Ok(command))) => command,
             Ok(Some(Err(problem))) => return tracing::warn!(%problem, "cannot deploy the default flows; see `spalla library list`"),

@@ -4,6 +4,7 @@
 
 use super::screening::BlockedVisitor;
 use super::watch_list::is_match;
+use spalla_broker::blocking;
 use spalla_consensus::{GroupRef, Mesh};
 use spalla_engine::command::VisitCommand;
 use spalla_engine::state::journey::{Journey, StepKind, VisitAction};
@@ -91,7 +92,7 @@ fn new_causes(mesh: &State, compared: &mut Compared) -> Vec<Cause> {
 async fn screen(group: &GroupRef, causes: Vec<Cause>) -> Result<(), String> {
     let candidates = candidates(&group.state().read());
     // After a start, each visit is compared with the whole list.
-    let missed = tokio::task::spawn_blocking(move || -> Vec<(InstanceId, Actor)> {
+    let missed = blocking::spawn(move || -> Vec<(InstanceId, Actor)> {
         let first_missed =
             |visit: Candidate| causes.iter().find(|cause| cause.has_missed(&visit)).map(|cause| (visit.id, cause.by.clone()));
         candidates.into_iter().filter_map(first_missed).collect()

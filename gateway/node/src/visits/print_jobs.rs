@@ -16,6 +16,7 @@ use crate::provisioning::system_codes::SystemCodes;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
+use spalla_broker::blocking;
 use spalla_consensus::GroupRef;
 use spalla_desk::badge::Badge;
 use spalla_desk::printer::{PrintError, Printed};
@@ -162,7 +163,7 @@ impl PrintJobs {
         let printer = printer.ok_or("no-printer")?;
         let code = (self.pass_text)(visit).filter(|_| can_print(&self.register(), visit)).ok_or("no-pass")?;
         let (plain, only_for) = self.printers.badge(visit);
-        let checked = tokio::task::spawn_blocking(move || plain.has_printable_name().then(|| (plain.has_blanks(), plain))).await;
+        let checked = blocking::spawn(move || plain.has_printable_name().then(|| (plain.has_blanks(), plain))).await;
         let (has_blanks, plain) = checked.ok().flatten().ok_or("no-font")?;
         let badge = Badge { code, photo: self.photos.read(id, visit).await, ..plain };
         let others = timeout(CODE_WAIT_MAX, Box::pin(self.other_codes(visit))).await;

@@ -12,6 +12,7 @@ use bytes::Bytes;
 use reqwest::header::{CONTENT_TYPE, COOKIE, HeaderMap, HeaderValue, RETRY_AFTER, SET_COOKIE};
 use reqwest::{Method, Response};
 use serde::{Deserialize, Serialize};
+use spalla_broker::blocking;
 use spalla_shared::connector::{Answer, Body, Failure, Meaning, OutgoingRequest, RESPONSE_LEN_MAX};
 use spalla_shared::flow::plan::Authentication;
 use spalla_shared::problem::Problem;
@@ -221,7 +222,7 @@ impl Call {
             parsed => parsed,
         };
         let stopped = |_| Err(Problem::standard("communication", 502, "the response cannot be parsed"));
-        let body = if is_small { parse() } else { tokio::task::spawn_blocking(parse).await.unwrap_or_else(stopped) };
+        let body = if is_small { parse() } else { blocking::spawn(parse).await.unwrap_or_else(stopped) };
         let set_cookies = headers.get_all(SET_COOKIE).iter().filter_map(|cookie| cookie.to_str().ok()?.split(';').next());
         Ok(Exchange {
             answer: Answer { status: status.as_u16(), headers: headers_to_value(&headers), body: body.map_err(ExchangeError::Unusable)? },

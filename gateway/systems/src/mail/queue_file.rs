@@ -4,6 +4,7 @@ use super::letter::Letter;
 use super::queue::{AGE_MAX, Queue, Queued};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
+use spalla_broker::blocking;
 use spalla_shared::envelope;
 use std::io::{self, Write};
 use std::path::PathBuf;
@@ -49,7 +50,7 @@ impl QueueFile {
         loop {
             changed.notified().await;
             let file = self.clone();
-            let _ = tokio::task::spawn_blocking(move || file.save()).await;
+            let _ = blocking::spawn(move || file.save()).await;
             tokio::time::sleep(SAVE_PAUSE).await;
         }
     }

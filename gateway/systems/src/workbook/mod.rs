@@ -31,6 +31,7 @@ use calamine::Data;
 use file::{File, workbook_name};
 pub use list::{Grid, GridRow, ListColumn, ListOptions, read_grid};
 use parking_lot::Mutex;
+use spalla_broker::blocking;
 use spalla_engine::Outcome;
 pub use spalla_shared::moment::{Moment, MomentReader, Unreadable};
 use spalla_shared::problem::Problem;
@@ -105,7 +106,7 @@ impl Workbooks {
 }
 
 async fn blocking<T: Send + 'static>(work: impl FnOnce() -> Result<T, Problem> + Send + 'static) -> Result<T, Problem> {
-    match tokio::task::spawn_blocking(work).await {
+    match blocking::spawn(work).await {
         Ok(result) => result,
         Err(error) => Err(Problem::standard("runtime", 500, format!("workbook task failed: {error}"))),
     }

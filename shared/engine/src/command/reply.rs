@@ -10,7 +10,7 @@ use std::sync::Arc;
 /// Returned to the proposer of a command.
 pub type Reply = Result<Accepted, Rejection>;
 
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, spalla_shared::SendSync)]
 pub enum Accepted {
     #[default]
     Applied,

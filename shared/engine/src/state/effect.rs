@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 pub type EffectClass = CommandClass;
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, spalla_shared::SendSync)]
 pub struct Effect {
     pub id: EffectId,
     /// Idempotency key, the same for every attempt and every executor: see `state::calls`. Also the id of a device command.

@@ -9,6 +9,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use rusqlite::{Connection, params};
 use serde::{Deserialize, Serialize};
+use spalla_broker::blocking;
 use spalla_broker::rpc::{self, Request, RpcError, Service};
 use spalla_consensus::{GroupRef, Mesh};
 use spalla_shared::id::{NodeId, SiteId};
@@ -81,7 +82,7 @@ pub async fn keep_entries(history: History, mesh: Weak<Mesh>, group: GroupRef, s
         }
         asked += PEERS_IN_ROUND;
         let history = history.clone();
-        if let Ok(Err(error)) = tokio::task::spawn_blocking(move || history.expire_entries(&rules)).await {
+        if let Ok(Err(error)) = blocking::spawn(move || history.expire_entries(&rules)).await {
             tracing::warn!(%error, "cannot remove the values of expired entries; it will be retried");
         }
     }
@@ -109,7 +110,7 @@ async fn copy_from(
             after = (last.closed_at().unwrap_or_default().millis(), id.to_string());
             let history = history.clone();
             let rules = rules.clone();
-            let stored = tokio::task::spawn_blocking(move || history.import_entries(&rules, page)).await;
+            let stored = blocking::spawn(move || history.import_entries(&rules, page)).await;
             stored.map_err(|error| HistoryError::Stopped(error.to_string()))??;
         }
         copied.insert((day, digest));

@@ -9,6 +9,7 @@ use crate::{History, HistoryError, Reader};
 use async_trait::async_trait;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use spalla_broker::blocking;
 use spalla_broker::rpc::{self, Request, RpcError, Service};
 use spalla_consensus::{GroupRef, Mesh};
 use spalla_engine::state::ended_visits::BATCH_LEN_MAX;
@@ -103,7 +104,7 @@ async fn fetch_lines(mesh: &Weak<Mesh>, peer: NodeId, batch: u64) -> Option<Vec<
 async fn store(history: &History, group: &GroupRef, id: u64, lines: Vec<String>) -> Result<bool, HistoryError> {
     let history = history.clone();
     let group = Arc::clone(group);
-    let stored = tokio::task::spawn_blocking(move || {
+    let stored = blocking::spawn(move || {
         let stubs = Stubs::of(&group.state().read());
         let Some(batch) = stubs.ended.batches().find(|batch| batch.id == id) else { return Ok(true) };
         // The other gateway may not have erased everybody yet.

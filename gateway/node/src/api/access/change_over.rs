@@ -6,6 +6,7 @@ use crate::declare::change_control::{self, Reason};
 use spalla_api::access::change_over::{ChangeOverView, ChangedBuilding, DeclineChangeOver, MakeChangeOver, ReplacedFlow, ShowChangeOver};
 use spalla_api::resources::library::ChangeResult;
 use spalla_api::{ApiError, Data, ErrorCode};
+use spalla_broker::blocking;
 use spalla_engine::core::permission::Place;
 use spalla_engine::{Command, State};
 use spalla_library::{BuildingChange, ChangeOver};
@@ -69,7 +70,7 @@ fn has_emergency(app: &App) -> bool {
 /// `None`: it is not due. The first use of the library parses its files.
 async fn work_out(app: &App) -> Result<Option<ChangeOver>, ApiError> {
     let mesh = app.group.state().read().snapshot();
-    let change = tokio::task::spawn_blocking(move || ChangeOver::is_due(&mesh).then(|| ChangeOver::of(&mesh))).await;
+    let change = blocking::spawn(move || ChangeOver::is_due(&mesh).then(|| ChangeOver::of(&mesh))).await;
     change.map_err(ApiError::internal)
 }
 

@@ -9,6 +9,7 @@ use spalla_api::access::site_lists::{DOOR_COLUMNS, DOORS_MAX, HOLIDAYS_MAX, Holi
 use spalla_api::content::File;
 use spalla_api::lists::{Row, Sheet};
 use spalla_api::{ApiError, Data};
+use spalla_broker::blocking;
 use spalla_shared::connector::read_holidays;
 use spalla_shared::moment::{Unreadable, read_day};
 use spalla_shared::resource::{Holiday, HolidayRule, TimeOfDay};
@@ -32,7 +33,7 @@ pub fn routes() -> Routes {
 
 async fn read_door_sheet(_: App, ReadDoorSheet { body: File(bytes) }: ReadDoorSheet) -> Result<Data<Sheet>, ApiError> {
     let read = move || lists::read_upload(bytes, &DOOR_COLUMNS, ListOptions::default(), (DOORS_MAX, TEXT_LEN_MAX));
-    Ok(Data { data: tokio::task::spawn_blocking(read).await.map_err(ApiError::internal)?? })
+    Ok(Data { data: blocking::spawn(read).await.map_err(ApiError::internal)?? })
 }
 
 async fn read_holiday_list(app: App, ReadHolidayList { query, body: File(bytes) }: ReadHolidayList) -> Result<Data<HolidayList>, ApiError> {
@@ -45,7 +46,7 @@ async fn read_holiday_list(app: App, ReadHolidayList { query, body: File(bytes) 
         }
     };
     let today = jiff::Timestamp::from_millisecond(app.group.time_of_day().now.millis()).unwrap_or_default().to_zoned_datetime(zone);
-    let read = tokio::task::spawn_blocking(move || holidays(bytes, &today)).await;
+    let read = blocking::spawn(move || holidays(bytes, &today)).await;
     Ok(Data { data: read.map_err(ApiError::internal)?? })
 }
 

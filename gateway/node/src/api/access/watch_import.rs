@@ -8,6 +8,7 @@ use bytes::Bytes;
 use spalla_api::access::watch_list::{ImportWatchList, NewWatchEntry, WatchImport, WatchImportQuery, WatchRowProblem};
 use spalla_api::lists::{Row, mailbox};
 use spalla_api::{ApiError, Data};
+use spalla_broker::blocking;
 use spalla_engine::State;
 use spalla_engine::state::watch_list::WatchEntry;
 use spalla_engine::visits::watch_list::ENTRIES_MAX;
@@ -34,7 +35,7 @@ pub fn routes() -> Routes {
 
 async fn import(app: App, principal: Principal, ImportWatchList { query, body }: ImportWatchList) -> Result<Data<WatchImport>, ApiError> {
     let (group, is_dry_run) = (app.group.clone(), query.dry_run == Some(true));
-    let planned = tokio::task::spawn_blocking(move || {
+    let planned = blocking::spawn(move || {
         let now = group.now();
         plan(&group.state().read(), body.0, &query, &principal.actor, now)
     });

@@ -4,6 +4,7 @@ use crate::api::{App, Routes, pagination};
 use crate::auth::Principal;
 use spalla_api::devices::installation::{DeviceAuthority, DeviceType, DeviceTypeParameter, ListDeviceTypes, ShowDeviceAuthority};
 use spalla_api::{ApiError, Data, Page};
+use spalla_broker::blocking;
 use spalla_engine::core::permission::Place;
 use spalla_library::Kind;
 use spalla_shared::connector::DoorsSection;
@@ -24,7 +25,7 @@ async fn types(app: App, principal: Principal, ListDeviceTypes { query }: ListDe
         let types: BTreeMap<_, _> = Kind::Profile.items().filter_map(|item| spalla_library::profile(&item.name)).map(describe).collect();
         (types, doors)
     };
-    let (mut types, system_doors) = tokio::task::spawn_blocking(built_in).await.map_err(ApiError::internal)?;
+    let (mut types, system_doors) = blocking::spawn(built_in).await.map_err(ApiError::internal)?;
     // A profile of the mesh takes precedence over that of the library with the same name.
     types.extend(app.group.state().read().all_profiles().filter(|profile| !profile.is_discovered()).map(|profile| describe(profile)));
     for doors in &system_doors {
@@ -100,6 +101,6 @@ fn outputs(profile: &Profile) -> Vec<String> {
 
 async fn authority(app: App, _: ShowDeviceAuthority) -> Result<Data<DeviceAuthority>, ApiError> {
     let file = app.config.devices.tls.as_ref().map(|tls| tls.files.certificate.with_file_name(crate::init::DEVICES_CA_FILE));
-    let pem = tokio::task::spawn_blocking(move || std::fs::read_to_string(file?).ok()).await;
+    let pem = blocking::spawn(move || std::fs::read_to_string(file?).ok()).await;
     Ok(Data { data: DeviceAuthority { pem: pem.map_err(ApiError::internal)? } })
 }

@@ -11,6 +11,7 @@ use spalla_api::content::Raw;
 use spalla_api::flows::diagrams::{DrawFlow, DrawInstance, ShowInstanceTimeline, TimelineStep};
 use spalla_api::flows::instances::InstanceDetails;
 use spalla_api::{ApiError, Read};
+use spalla_broker::blocking;
 use spalla_shared::diagram::{self, Progress};
 use spalla_shared::flow::plan::{FlowKey, Plan};
 use spalla_shared::id::InstanceId;
@@ -86,7 +87,7 @@ fn find_plan(app: &App, key: &FlowKey) -> Result<Arc<Plan>, ApiError> {
 async fn render(app: &App, key: &FlowKey, progress: Option<Progress>) -> Result<Raw, ApiError> {
     let plan = find_plan(app, key)?;
     // Rendering a large flow takes long and must not block other requests.
-    let rendered = tokio::task::spawn_blocking(move || diagram::svg(&plan, progress.as_ref())).await;
+    let rendered = blocking::spawn(move || diagram::svg(&plan, progress.as_ref())).await;
     let svg = rendered.map_err(ApiError::internal)?;
     let headers = [
         (header::CONTENT_TYPE, "image/svg+xml"),

@@ -8,6 +8,7 @@ use crate::declare::deploy::Deployed;
 use spalla_api::content::Yaml;
 use spalla_api::flows::versions::{CheckFlow, FlowChanged, FlowCheck, FlowRow, ListFlows, RemoveFlow, SwitchFlow, ValidFlow};
 use spalla_api::{ApiError, Data, Page};
+use spalla_broker::blocking;
 use spalla_engine::command::FlowAction;
 use spalla_engine::core::permission::Place;
 use spalla_engine::declare::missing_devices::DeclaredDevices;
@@ -111,7 +112,7 @@ async fn check(app: App, principal: Principal, CheckFlow { query, body: Yaml(tex
         Err(diagnostics) => FlowCheck { ok: false, diagnostics, valid: None },
     };
     // A large flow takes long and must not block other requests.
-    let checked = tokio::task::spawn_blocking(check).await;
+    let checked = blocking::spawn(check).await;
     checked.map(|data| Data { data }).map_err(ApiError::internal)
 }
 

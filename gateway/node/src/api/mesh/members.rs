@@ -17,6 +17,7 @@ use spalla_api::mesh::members::{
     ShowStateDigest, SkipEntry, SkippedEntry, StateDigest, TakeRestartTurn, TransferLeadership,
 };
 use spalla_api::{ApiError, Read};
+use spalla_broker::blocking;
 use spalla_engine::state::roster::VotingPolicy;
 use spalla_shared::id::{GroupId, SiteId};
 use spalla_shared::verb::Verb;
@@ -153,7 +154,7 @@ async fn digest(app: App, ShowStateDigest { query }: ShowStateDigest) -> Result<
     // Hashing runs on a blocking thread because a large state takes long.
     let group = app.requested_group(&query)?;
     let hashed_group = group.clone();
-    let digest = tokio::task::spawn_blocking(move || {
+    let digest = blocking::spawn(move || {
         let state = hashed_group.state().read();
         StateDigest {
             applied: state.applied_index(),

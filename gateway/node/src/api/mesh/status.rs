@@ -11,6 +11,7 @@ use spalla_api::mesh::status::{
     ReloadedListeners, ShowGatewayStatus, ShowMetrics, StartedGateway, UplinkLease, WarnedToken,
 };
 use spalla_api::{ApiError, Data, ErrorCode, Read};
+use spalla_broker::blocking;
 use spalla_consensus::GroupRef;
 use spalla_engine::core::permission::Place;
 use spalla_engine::record::InstanceStatus;
@@ -235,7 +236,7 @@ fn metrics_of_mesh(state: &spalla_engine::State) -> [Metric; 14] {
 async fn reload_listeners(app: App, principal: Principal, _: ReloadListeners) -> Result<Data<ReloadedListeners>, ApiError> {
     principal.require(&app, Verb::Mesh, &Place::Site(app.config.site.clone()))?;
     let reloader = app.tls_reloader.clone();
-    let reloaded = tokio::task::spawn_blocking(move || reloader.reload()).await.map_err(ApiError::internal)?;
+    let reloaded = blocking::spawn(move || reloader.reload()).await.map_err(ApiError::internal)?;
     let reload = reloaded.map_err(|message| ApiError::new(ErrorCode::Unusable, message))?;
     let addresses = reload.addresses.iter().map(ToString::to_string).collect();
     Ok(Data { data: ReloadedListeners { addresses, disconnected: reload.disconnected } })

@@ -7,6 +7,7 @@ use spalla_api::content::File;
 use spalla_api::lists::Sheet;
 use spalla_api::people::import::{COLUMNS, ReadPeopleSheet, SHEET_ROWS_MAX, SHEET_TEXT_LEN_MAX, SavePeopleList, mapping};
 use spalla_api::{ApiError, Data};
+use spalla_broker::blocking;
 use spalla_shared::resource::PeopleList;
 use spalla_systems::workbook::ListOptions;
 
@@ -18,7 +19,7 @@ pub fn routes() -> Routes {
 }
 
 async fn read(_: App, ReadPeopleSheet { query, body: File(bytes) }: ReadPeopleSheet) -> Result<Data<Sheet>, ApiError> {
-    let read = tokio::task::spawn_blocking(move || {
+    let read = blocking::spawn(move || {
         crate::lists::read(
             bytes,
             &COLUMNS,

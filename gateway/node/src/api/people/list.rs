@@ -5,6 +5,7 @@ use crate::auth::Principal;
 use spalla_api::names::Search;
 use spalla_api::people::list::{HeldRole, ListHeldRoles, ListPeople, PersonInside, PersonQuery, PersonRow};
 use spalla_api::{ApiError, Page};
+use spalla_broker::blocking;
 use spalla_engine::State;
 use spalla_engine::core::permission::{self, Place};
 use spalla_engine::state::identity::Account;
@@ -20,7 +21,7 @@ pub fn routes() -> Routes {
 
 pub async fn list(app: App, principal: Principal, ListPeople { query }: ListPeople) -> Result<Page<PersonRow>, ApiError> {
     // A search reads every name. That must not take a thread from the doors.
-    tokio::task::spawn_blocking(move || list_now(&app, &principal, &query)).await.map_err(ApiError::internal)?
+    blocking::spawn(move || list_now(&app, &principal, &query)).await.map_err(ApiError::internal)?
 }
 
 fn list_now(app: &App, principal: &Principal, query: &PersonQuery) -> Result<Page<PersonRow>, ApiError> {

@@ -7,6 +7,7 @@ use crate::api::systems::connections;
 use async_trait::async_trait;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use spalla_broker::blocking;
 use spalla_broker::rpc::{self, Request, RpcError, Service};
 use spalla_shared::health::Problem;
 use spalla_shared::id::{NodeId, SiteId};
@@ -155,7 +156,7 @@ fn describe(app: &App, mut problems: Vec<Problem>) -> Vec<Problem> {
 
 /// An empty list would say that all is well, so a source that panics must not yield one.
 async fn run_blocking(find: impl FnOnce() -> Vec<Problem> + Send + 'static) -> Vec<Problem> {
-    match tokio::task::spawn_blocking(find).await.map_err(tokio::task::JoinError::try_into_panic) {
+    match blocking::spawn(find).await.map_err(tokio::task::JoinError::try_into_panic) {
         Ok(problems) => problems,
         Err(Ok(panic)) => std::panic::resume_unwind(panic),
         // The gateway is shutting down.

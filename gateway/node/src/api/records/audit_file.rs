@@ -4,6 +4,7 @@ use bytes::Bytes;
 use futures::Stream;
 use serde_json::json;
 use spalla_api::records::audit::AuditHead;
+use spalla_broker::blocking;
 use spalla_history::{AuditFilter, AuditRow, PAGE_LEN_MAX, Reader};
 use spalla_shared::time::Timestamp;
 use spalla_systems::table_export::{Format, push_csv, workbook};
@@ -87,8 +88,7 @@ impl Export {
             rows.extend(self.next_rows().await?.iter().map(cells));
         }
         rows.push(head_cells(&self.head));
-        let written =
-            tokio::task::spawn_blocking(move || workbook("Audit", &COLUMNS, COLUMNS.len(), &rows)).await.map_err(io::Error::other)?;
+        let written = blocking::spawn(move || workbook("Audit", &COLUMNS, COLUMNS.len(), &rows)).await.map_err(io::Error::other)?;
         Ok(Some(written.map_err(io::Error::other)?.into()))
     }
 

@@ -8,6 +8,7 @@ use spalla_api::records::history::{
     ShowHistory,
 };
 use spalla_api::{ApiError, ErrorCode, Read};
+use spalla_broker::blocking;
 use spalla_engine::ClientAuditAction;
 use spalla_engine::core::permission::Place;
 use spalla_history::disk::disk_space;
@@ -68,7 +69,7 @@ async fn prune(app: App, principal: Principal, PruneHistory { body: request }: P
         record_access(&app, &principal, ClientAuditAction::HistoryDeleted, selected).await?;
     }
     let history = app.history_file.clone();
-    let pruned = tokio::task::spawn_blocking(move || history.prune(order, PRUNE_TIME_MAX)).await;
+    let pruned = blocking::spawn(move || history.prune(order, PRUNE_TIME_MAX)).await;
     let (deleted, is_complete) = pruned.map_err(ApiError::internal)?.map_err(ApiError::internal)?;
     Ok(app.read(HistoryPruned { deleted, complete: is_complete }))
 }

@@ -9,6 +9,7 @@ use spalla_api::names::Search;
 use spalla_api::records::audit::AuditRecord;
 use spalla_api::records::names::{AuditName, ListAuditNames, id_in};
 use spalla_api::{ApiError, Page};
+use spalla_broker::blocking;
 use spalla_engine::core::permission::{self, Place};
 use spalla_engine::state::visit::Visit;
 use spalla_shared::id::{InstanceId, PersonId};
@@ -22,7 +23,7 @@ pub fn routes() -> Routes {
 async fn list(app: App, principal: Principal, ListAuditNames { query }: ListAuditNames) -> Result<Page<AuditName>, ApiError> {
     let search = Search::new(&query.search.unwrap_or_default());
     let of_search = app.clone();
-    let found = tokio::task::spawn_blocking(move || select(&of_search, &principal, None, |_, name| search.finds(name)));
+    let found = blocking::spawn(move || select(&of_search, &principal, None, |_, name| search.finds(name)));
     let found = found.await.map_err(ApiError::internal)?;
     let total = found.len();
     let (names, next) = pagination::cut(found, query.after.as_deref(), pagination::limit(query.limit))?;

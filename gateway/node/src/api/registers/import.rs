@@ -8,6 +8,7 @@ use crate::lists;
 use spalla_api::lists::{Sheet, SheetRow};
 use spalla_api::registers::files::{EntryImport, EntryImportQuery, EntryRowProblem, ImportEntries};
 use spalla_api::{ApiError, Data};
+use spalla_broker::blocking;
 use spalla_engine::State;
 use spalla_engine::registers::{OPEN_ENTRIES_MAX, ROWS_MAX as ROWS_IN_COMMAND};
 use spalla_engine::state::register::RegisterEntry;
@@ -38,7 +39,7 @@ async fn import(app: App, principal: Principal, ImportEntries { name, query, bod
     let rows_max = if seen.plan.is_some() { ROWS_WITH_FLOW_MAX } else { ROWS_MAX };
     let of_reader = fields.clone();
     let options = query.clone();
-    let sheet = tokio::task::spawn_blocking(move || read(body.0, &of_reader, &options, rows_max)).await;
+    let sheet = blocking::spawn(move || read(body.0, &of_reader, &options, rows_max)).await;
     let sheet = sheet.map_err(ApiError::internal)??;
 
     let columns: Vec<Option<&Field>> =

@@ -8,6 +8,7 @@ use spalla_api::resources::library::{
     ChangeResult, DeployLibraryItem, DifferenceLine, KeepLibraryItem, LibraryDetails, LibraryItem, ListLibrary, ShowLibraryItem,
 };
 use spalla_api::{ApiError, Data, Page};
+use spalla_broker::blocking;
 use spalla_engine::Command;
 use spalla_engine::declare::export::to_document;
 use spalla_library::{self as library, Item, Kind};
@@ -112,7 +113,7 @@ fn newer_sub_flows(state: &spalla_engine::State, item: &Item) -> Vec<Resource> {
 /// The first use of the library parses its files, which must block neither other requests nor the state.
 async fn parsed(items: Vec<&'static Item>) -> Result<Vec<&'static Item>, ApiError> {
     let parse = move || items.into_iter().filter(|item| item.resource().is_some()).collect();
-    tokio::task::spawn_blocking(parse).await.map_err(ApiError::internal)
+    blocking::spawn(parse).await.map_err(ApiError::internal)
 }
 
 fn find(name: &str) -> Result<(&'static Item, &'static Resource), ApiError> {

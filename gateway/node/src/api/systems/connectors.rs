@@ -3,6 +3,7 @@
 use crate::api::{App, Routes, pagination};
 use spalla_api::systems::connectors::{ConnectorRow, FindLogin, FoundLogin, ListConnectors};
 use spalla_api::{ApiError, Data, Page};
+use spalla_broker::blocking;
 use spalla_shared::connector::Login;
 use spalla_shared::value::Value;
 use spalla_systems::secrets::SecretFolder;
@@ -14,7 +15,7 @@ pub fn routes() -> Routes {
 async fn list(app: App, ListConnectors { query }: ListConnectors) -> Result<Page<ConnectorRow>, ApiError> {
     // The first use of the library parses its files.
     let rows = || spalla_library::connectors().map(|connector| (connector.name.to_string(), ConnectorRow::from(connector))).collect();
-    let rows: Vec<_> = tokio::task::spawn_blocking(rows).await.map_err(ApiError::internal)?;
+    let rows: Vec<_> = blocking::spawn(rows).await.map_err(ApiError::internal)?;
     pagination::whole_by_default(&app, rows, query.limit, query.after.as_deref())
 }
 

@@ -5,6 +5,7 @@ use crate::recorder::{Recorder, Tape};
 use crate::recording;
 use spalla_api::systems::recordings::{MakeRecording, Recording, RecordingOrder, SECONDS_MAX};
 use spalla_api::{ApiError, Data, ErrorCode};
+use spalla_broker::blocking;
 use spalla_drivers::Sample;
 use spalla_shared::id::DeviceId;
 use std::sync::Arc;
@@ -26,14 +27,14 @@ async fn record(app: App, MakeRecording { body: RecordingOrder { source, seconds
     };
     let made = if let Some((device, profile)) = device {
         let samples = finish(&*start(&app.devices.watch.recorder, &source)?, until).await?;
-        tokio::task::spawn_blocking(move || recording::of_device(&device, &profile, &samples)).await
+        blocking::spawn(move || recording::of_device(&device, &profile, &samples)).await
     } else {
         let found = app.connections.find(&app.group.state().read(), &source, None);
         let (connection, connector) = found.map_err(|_| ApiError::not_found(format!("there is no device or connection `{source}`")))?;
         let tape = start(&app.connections.recorder, &source)?;
         Box::pin(app.connections.sample(&connection, &connector, &tape)).await;
         let (samples, parameters) = (finish(&tape, until).await?, connection.parameters(&connector.connector));
-        tokio::task::spawn_blocking(move || recording::of_connection(&parameters, &connector.connector, &samples)).await
+        blocking::spawn(move || recording::of_connection(&parameters, &connector.connector, &samples)).await
     };
     Ok(Data { data: made.map_err(|_| ApiError::internal("the recording has failed"))?.map_err(ApiError::invalid)? })
 }

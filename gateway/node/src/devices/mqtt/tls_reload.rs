@@ -5,6 +5,7 @@
 //! Listener addresses and limits are not reloaded: changing them requires a restart.
 
 use crate::config::DevicesTls;
+use spalla_broker::blocking;
 use spalla_broker::server::Broker;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -53,7 +54,7 @@ impl TlsReloader {
                 continue;
             }
             let reloader = self.clone();
-            match tokio::task::spawn_blocking(move || reloader.reload()).await {
+            match blocking::spawn(move || reloader.reload()).await {
                 Ok(Ok(report)) => tracing::info!(disconnected = report.disconnected, "certificates and revocation lists reloaded"),
                 Ok(Err(error)) => tracing::warn!(%error, "certificate reload failed; the previous certificates stay in use"),
                 Err(error) => tracing::error!(%error, "certificate reload task failed"),

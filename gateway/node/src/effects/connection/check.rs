@@ -4,6 +4,7 @@ use super::{Connections, controllers, refusal};
 use futures::FutureExt;
 use spalla_api::stored_sentences::{CheckFailure, read_check_failure};
 use spalla_api::systems::connections::{ConnectionCheck, UntrustedCertificate};
+use spalla_broker::blocking;
 use spalla_broker::clock::wall_now;
 use spalla_consensus::GroupRef;
 use spalla_shared::connector::{CompiledConnector, Connection, Failure, FeedFailure, PageContext, SEND};
@@ -139,8 +140,7 @@ impl Connections {
             Err(error) => return Some(error.problem().detail.as_deref().unwrap_or_default().to_owned()),
         };
         let status = exchange.answer.status;
-        let FeedFailure { failure, message } =
-            tokio::task::spawn_blocking(move || feed.read(&exchange.answer, &context)).await.ok()?.err()?;
+        let FeedFailure { failure, message } = blocking::spawn(move || feed.read(&exchange.answer, &context)).await.ok()?.err()?;
         match failure {
             Failure::Unreadable(problem) => Some(problem),
             Failure::Means(_) if !matches!(status, 401 | 500..) => None,

@@ -41,7 +41,7 @@ use tokio::time::Instant;
 const COMPILED_MAX: usize = 256;
 
 /// Cheap to clone.
-#[derive(Clone)]
+#[derive(Clone, spalla_shared::SendSync)]
 pub struct Connections {
     /// The controllers that may call this gateway.
     pub pushing: Controllers,

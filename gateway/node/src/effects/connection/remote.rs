@@ -5,6 +5,7 @@ use super::{Activity, Connections};
 use async_trait::async_trait;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use spalla_broker::blocking;
 use spalla_broker::rpc::{self, Request, RpcError, Service};
 use spalla_consensus::{GroupRef, Mesh};
 use spalla_shared::connector::OutgoingRequest;
@@ -217,7 +218,7 @@ async fn fetch_parcel(mesh: &Mesh, node: NodeId, parcel: u64) -> Option<Result<E
         let part = mesh.call(node, PART_METHOD, rpc::encode(&(parcel, number)), PART_TIMEOUT).await.ok()?;
         whole.extend_from_slice(&part);
         if part.len() < PART_LEN {
-            return tokio::task::spawn_blocking(move || rpc::decode_response(&whole).ok()).await.ok()?;
+            return blocking::spawn(move || rpc::decode_response(&whole).ok()).await.ok()?;
         }
     }
     None

@@ -34,7 +34,7 @@ use tokio::time::Instant;
 const CHAT_TIME_MAX: Duration = Duration::from_secs(60);
 
 /// Cheap to clone.
-#[derive(Clone)]
+#[derive(Clone, spalla_shared::SendSync)]
 pub struct Messenger {
     pub connections: Connections,
     /// `None`: no mail is sent.

@@ -17,6 +17,7 @@ use spalla_api::ErrorCode;
 use spalla_api::mesh::certificates::{
     CertificateAction, CertificatePurpose, GatewayCertificates, MemberCertificates, NewAuthorities, NewCertificate, NewKey,
 };
+use spalla_broker::blocking;
 use spalla_broker::clock::wall_now;
 use spalla_broker::rpc::{self, Request, RpcError, Service, Tls};
 use spalla_consensus::Mesh;
@@ -73,7 +74,7 @@ impl Service for CertificateService {
             ChangeCertificates::METHOD => {
                 let change = async |ChangeCertificates(action)| {
                     let service = self.clone();
-                    let changed = tokio::task::spawn_blocking(move || service.change(action)).await;
+                    let changed = blocking::spawn(move || service.change(action)).await;
                     Ok(changed.unwrap_or_else(|error| Err(error.to_string())))
                 };
                 rpc::respond(&body, change).await

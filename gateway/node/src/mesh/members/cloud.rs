@@ -6,6 +6,7 @@ use futures::future::join_all;
 use serde::{Deserialize, Serialize};
 use spalla_api::ErrorCode;
 use spalla_api::mesh::members::SharedCloudLogin;
+use spalla_broker::blocking;
 use spalla_broker::rpc::Request;
 use spalla_shared::cloud_messages::MeshLogin;
 use spalla_shared::id::{NodeId, SiteId};
@@ -42,9 +43,8 @@ impl Members {
 
     pub(super) async fn set_cloud_login(&self, login: MeshLogin) -> Result<bool, String> {
         let file = self.config.file.clone();
-        let written = tokio::task::spawn_blocking(move || crate::uplink::login_file::write(&login, &file))
-            .await
-            .map_err(|error| error.to_string())??;
+        let written =
+            blocking::spawn(move || crate::uplink::login_file::write(&login, &file)).await.map_err(|error| error.to_string())??;
         if !written.is_empty() {
             tracing::info!("this gateway has a login at a control plane now, and uses it from its next start on");
         }

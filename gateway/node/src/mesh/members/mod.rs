@@ -70,7 +70,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Handle for the membership operations of this gateway. Cheap to clone.
-#[derive(Clone)]
+#[derive(Clone, spalla_shared::SendSync)]
 pub struct Members {
     config: Arc<Config>,
     /// The mesh group, whose log has the roster.

@@ -9,6 +9,7 @@ use crate::mesh::keepalived::handover_file;
 use serde::{Deserialize, Serialize};
 use spalla_api::ErrorCode;
 use spalla_api::mesh::spares::ReportedAddress;
+use spalla_broker::blocking;
 use spalla_broker::rpc::Request;
 use spalla_broker::server::Broker;
 use spalla_service::file_replacement::Replacement;
@@ -59,7 +60,7 @@ impl Members {
 
     pub(super) async fn set_site_address_here(&self, ip: Ipv4Addr) -> Result<(), String> {
         let config = self.config.clone();
-        tokio::task::spawn_blocking(move || store(&config, ip)).await.map_err(|error| error.to_string())??;
+        blocking::spawn(move || store(&config, ip)).await.map_err(|error| error.to_string())??;
         *self.site_address.lock() = Some(ip);
         Ok(())
     }

@@ -6,6 +6,7 @@ use crate::effects::mail_server;
 use crate::mesh::disk_alarm;
 use serde::{Deserialize, Serialize};
 use spalla_api::mesh::member_status::{DeviceListener, GroupStatus, HaltStatus, MemberStatus, MemberVoting, MeshStatus, NodeStatus};
+use spalla_broker::blocking;
 use spalla_broker::clock::wall_now;
 use spalla_broker::rpc::Request;
 use spalla_consensus::{GroupRef, Halt, Member};
@@ -65,9 +66,8 @@ impl Members {
     pub(super) async fn node_status(&self) -> NodeStatus {
         let config = self.config.clone();
         // Reading a folder on a slow disk must not block this thread.
-        let measured = tokio::task::spawn_blocking(move || {
-            (folder_size(&config.data), disk_space(&config.data), first_to_expire(&config).map(|(at, _)| at))
-        });
+        let measured =
+            blocking::spawn(move || (folder_size(&config.data), disk_space(&config.data), first_to_expire(&config).map(|(at, _)| at)));
         let history = self.own_history().await;
         let stored = self.history.stored_kinds(self.config.history.clone()).await;
         let needs_export = stored.is_ok_and(|kinds| kinds.iter().any(|kind| kind.needs_export));

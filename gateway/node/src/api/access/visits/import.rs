@@ -12,6 +12,7 @@ use spalla_api::access::visits::booking::{NewVisit, RefusedField};
 use spalla_api::access::visits::import::{ListedVisit, ListedVisitProblem, PreviewVisitList, VisitListPreview};
 use spalla_api::lists::{Row, Sheet};
 use spalla_api::{ApiError, Data};
+use spalla_broker::blocking;
 use spalla_engine::state::visit::{Booking, Visitor};
 use spalla_engine::visits::recognition;
 use spalla_shared::id::SiteId;
@@ -28,7 +29,7 @@ pub fn routes() -> Routes {
 }
 
 async fn serve(app: App, principal: Principal, request: PreviewVisitList) -> Result<Data<VisitListPreview>, ApiError> {
-    let read = tokio::task::spawn_blocking(move || preview(&app, &principal, request)).await;
+    let read = blocking::spawn(move || preview(&app, &principal, request)).await;
     Ok(Data { data: read.map_err(ApiError::internal)?? })
 }
 

@@ -11,6 +11,7 @@ use crate::visits::parse_code;
 use spalla_api::ApiError;
 use spalla_api::access::visits::list::VisitQuery;
 use spalla_api::search_text::compact;
+use spalla_broker::blocking;
 use spalla_engine::State;
 use spalla_engine::core::local_time;
 use spalla_engine::state::ended_visits::{Batch, EndedVisits, Stub, Summary};
@@ -36,7 +37,7 @@ pub(super) struct Selection {
 pub(super) async fn select(app: &App, rights: &Rights, query: VisitQuery, limit: Option<usize>) -> Result<Selection, ApiError> {
     let app = app.clone();
     let rights = rights.clone();
-    let selection = tokio::task::spawn_blocking(move || select_now(&app, &rights, &query, limit));
+    let selection = blocking::spawn(move || select_now(&app, &rights, &query, limit));
     selection.await.map_err(ApiError::internal)?
 }
 

@@ -11,6 +11,7 @@ use spalla_api::devices::monitors::{
     ShowMonitor, ShowMonitorCurves,
 };
 use spalla_api::{ApiError, ErrorCode, Page, Read, Time};
+use spalla_broker::blocking;
 use spalla_engine::State;
 use spalla_engine::monitors::queries::{LiveReadings, MonitorStatus};
 use spalla_engine::state::monitor::Cause;
@@ -81,7 +82,7 @@ async fn curves(app: App, ShowMonitorCurves { site, name, query }: ShowMonitorCu
     let period = period_of(&app, &query)?;
     let (names, courses) = read_courses(&app, &monitor, &period).await?;
     let minutes_per_slice = ((period.end - period.start) as u32).div_ceil(SLICES_MAX).max(1);
-    let sliced = tokio::task::spawn_blocking(move || courses.iter().map(|course| course.slices(minutes_per_slice)).collect::<Vec<_>>());
+    let sliced = blocking::spawn(move || courses.iter().map(|course| course.slices(minutes_per_slice)).collect::<Vec<_>>());
     let sliced = sliced.await.map_err(ApiError::internal)?;
     let curves =
         names.into_iter().zip(sliced).map(|(series, slices)| KeptCurve { series, slices: slices.iter().map(describe_slice).collect() });
