@@ -6,8 +6,8 @@ use anyhow::{Context, Error, Result, bail, ensure};
 use futures::executor::block_on;
 use rusqlite::{Connection, OptionalExtension};
 use spalla_consensus::parts::{
-    Change, EntryPayload, Log, LogStorage, LogStore, Membership, Proposal, RaftEntry, RawBytes, SnapshotMeta, SnapshotStore, decode_meta,
-    encode_snapshot,
+    Change, EncodedSnapshot, EntryPayload, Log, LogId, LogStorage, LogStore, Membership, Proposal, RaftEntry, RaftVote, RawBytes,
+    SnapshotMeta, SnapshotStore, decode_meta, encode_entry, encode_snapshot,
 };
 use spalla_engine::command::SiteCommand;
 use spalla_engine::record::{AuditRecord, RecordBody};
@@ -18,6 +18,7 @@ use spalla_shared::device::Bound;
 use spalla_shared::envelope;
 use spalla_shared::id::{Actor, DeviceId, GroupId, NodeId};
 use spalla_shared::resource::Resource;
+use spalla_shared::semantics::VERSION;
 use spalla_shared::time::Timestamp;
 use spalla_shared::value::Value;
 use std::path::Path;
@@ -25,23 +26,33 @@ use std::path::Path;
 /// What today's engine records in addition.
 const NEW_ACTIONS: [&str; 2] = ["access.admitted", "access.refused"];
 
-/// `data` is a copy of the data folder of `node`, and `log` and `history` are open in it.
-pub fn convert_group(data: &Path, log: &Log, history: &Connection, group: &GroupId, node: NodeId) -> Result<()> {
-    let (store, snapshots) = (LogStore::open(log.group(group))?, SnapshotStore::open(data, group)?);
+/// A group whose snapshot is converted, and whose later log entries are not yet.
+pub struct ReplayedGroup {
+    pub group: GroupId,
+    store: LogStore,
+    snapshots: SnapshotStore,
+    meta: SnapshotMeta,
+    state: State,
+    /// The index after the last entry that the history has.
+    first_unrecorded: u64,
+}
+
+/// `data` is a copy of a data folder, and `log` and `history` are open in it.
+pub fn replay_group(data: &Path, log: &Log, history: &Connection, group: &GroupId) -> Result<ReplayedGroup> {
+    let store = LogStore::open(log.group(group))?;
+    let snapshots = SnapshotStore::open(data, group)?;
     let (mut meta, mut state) = match snapshots.newest()? {
         Some(snapshot) => (decode_meta(&snapshot).map_err(Error::msg)?, state::read(envelope::decode(&snapshot.state())?)?),
         None => (SnapshotMeta { last_log_id: None, last_membership: Membership::default() }, State::new(group.clone())),
     };
-    let read = |index: u64| -> Result<RaftEntry> {
-        store.read_entries(index, index + 1, usize::MAX)?.pop().with_context(|| format!("log entry {index} is missing"))
-    };
     let recorded: Option<i64> =
         history.query_row("SELECT applied_index FROM meta WHERE grp = ?1", [group.as_str()], |row| row.get(0)).optional()?;
-    let first = meta.last_log_id.map_or(0, |id| id.index + 1);
+    let first = index_after(meta.last_log_id);
     let first_unrecorded = first.max(recorded.map_or(0, |index| index.cast_unsigned() + 1));
 
-    for index in first..first_unrecorded {
-        let entry = read(index)?;
+    // A follower applied committed entries before its own disk had them, so the log can end before the history.
+    for index in first..first_unrecorded.min(index_after(store.last())) {
+        let entry = read(&store, index)?;
         meta.last_log_id = Some(entry.log_id);
         match entry.payload {
             EntryPayload::Blank => {}
@@ -56,27 +67,93 @@ pub fn convert_group(data: &Path, log: &Log, history: &Connection, group: &Group
         snapshots.write(last.index, &encode_snapshot(&meta, &state.to_bytes()))?;
         snapshots.delete_before(last.index)?;
     }
+    Ok(ReplayedGroup { group: group.clone(), store, snapshots, meta, state, first_unrecorded })
+}
 
-    // The rest stays in the log, and Raft decides whether it is committed.
-    let is_alone = meta.last_membership.nodes().all(|(member, _)| *member == node.0);
-    let own_term = store.vote().filter(|vote| vote.committed && vote.leader_id.voted_for == node.0).map(|vote| vote.leader_id.term);
-    let mut rest = Vec::new();
-    for index in first_unrecorded..store.last().map_or(0, |id| id.index + 1) {
-        let mut entry = read(index)?;
-        let is_own = own_term == Some(entry.log_id.committed_leader_id().term) && store.committed().is_none_or(|id| id.index < index);
-        if let EntryPayload::Normal(proposal) = &mut entry.payload {
-            let command = unapplied(&mut state, index, proposal, is_alone || is_own).with_context(|| format!("log entry {index}"))?;
-            proposal.command = RawBytes(command.to_bytes().into());
+impl ReplayedGroup {
+    /// Translates the entries after the snapshot. They stay in the log, and Raft decides whether they are committed.
+    ///
+    /// `fetch_furthest` is called only if another gateway may have applied one of them. It gets the metadata of this snapshot and the index
+    /// of the last entry that this gateway knows, and returns the snapshot of a member that has come further.
+    pub fn finish(
+        mut self,
+        log: &Log,
+        node: NodeId,
+        fetch_furthest: impl FnOnce(&SnapshotMeta, u64) -> Result<Option<EncodedSnapshot>>,
+    ) -> Result<()> {
+        let members = &self.meta.last_membership;
+        let is_alone = members.nodes().all(|(member, _)| *member == node.0);
+        let rest = match self.translate_rest(node, is_alone) {
+            Ok(rest) => rest,
+            Err(error) if is_alone => return Err(error),
+            Err(_) => {
+                let last_known = self.first_unrecorded.max(index_after(self.store.last())).saturating_sub(1);
+                if let Some(snapshot) = fetch_furthest(&self.meta, last_known)? {
+                    self.install(log, node, &snapshot)?;
+                }
+                self.translate_rest(node, true)?
+            }
+        };
+        if !rest.is_empty() {
+            block_on(log.group(&self.group).write(vec![Change::Append(rest)]))?;
         }
-        rest.push((index, envelope::encode(&entry)));
+        if let Some(last) = self.meta.last_log_id {
+            block_on(self.store.purge_to(last))?;
+        }
+        Ok(())
     }
-    if !rest.is_empty() {
-        block_on(log.group(group).write(vec![Change::Append(rest)]))?;
+
+    /// `is_first`: no other gateway has applied any of these entries with the first release.
+    fn translate_rest(&self, node: NodeId, is_first: bool) -> Result<Vec<(u64, Vec<u8>)>> {
+        let first = index_after(self.meta.last_log_id);
+        ensure!(first >= self.first_unrecorded, "log entry {first} is missing");
+        let own_vote = self.store.vote().filter(|vote| vote.committed && vote.leader_id.voted_for == node.0);
+        let own_term = own_vote.map(|vote| vote.leader_id.term);
+        let mut state = self.state.clone();
+        let mut rest = Vec::new();
+        for index in first..index_after(self.store.last()) {
+            let mut entry = read(&self.store, index)?;
+            let is_own = own_term == Some(entry.log_id.committed_leader_id().term) && index >= index_after(self.store.committed());
+            if let EntryPayload::Normal(proposal) = &mut entry.payload {
+                let command = unapplied(&mut state, index, proposal, is_first || is_own).with_context(|| format!("log entry {index}"))?;
+                proposal.command = RawBytes(command.to_bytes().into());
+            }
+            rest.push((index, encode_entry(&entry)));
+        }
+        Ok(rest)
     }
-    if let Some(last) = meta.last_log_id {
-        block_on(store.purge_to(last))?;
+
+    /// As Raft does with the snapshot of a leader: later entries stay only if they follow the last one of the snapshot.
+    fn install(&mut self, log: &Log, node: NodeId, snapshot: &EncodedSnapshot) -> Result<()> {
+        self.meta = decode_meta(snapshot).map_err(Error::msg)?;
+        self.state = State::from_bytes(&snapshot.state())?;
+        self.state.rebuild_plans(VERSION).map_err(Error::msg)?;
+        let last = self.meta.last_log_id.context("the snapshot of the other gateway covers no entry")?;
+        self.snapshots.write(last.index, snapshot)?;
+        self.snapshots.delete_before(last.index)?;
+
+        let has_entry = last.index < index_after(self.store.last());
+        if has_entry && read(&self.store, last.index)?.log_id != last {
+            // An append removes all later entries.
+            let blank = RaftEntry { log_id: last, payload: EntryPayload::Blank };
+            block_on(log.group(&self.group).write(vec![Change::Append(vec![(last.index, encode_entry(&blank))])]))?;
+            self.store = LogStore::open(log.group(&self.group))?;
+        }
+        let term = last.committed_leader_id().term;
+        if self.store.vote().is_none_or(|vote| vote.leader_id.term < term) {
+            block_on(self.store.store_vote(RaftVote::new(term, node.0)))?;
+        }
+        tracing::info!(group = %self.group, index = last.index, "continuing from the converted snapshot of another gateway");
+        Ok(())
     }
-    Ok(())
+}
+
+fn index_after(id: Option<LogId>) -> u64 {
+    id.map_or(0, |id| id.index + 1)
+}
+
+fn read(store: &LogStore, index: u64) -> Result<RaftEntry> {
+    store.read_entries(index, index + 1, usize::MAX)?.pop().with_context(|| format!("log entry {index} is missing"))
 }
 
 fn translate(state: &State, index: u64, proposal: &Proposal) -> Result<Entry> {
@@ -106,8 +183,7 @@ fn unapplied(state: &mut State, index: u64, proposal: &Proposal, is_first: bool)
     let is_silent = apply(state, &entry).records.is_empty() && !matches!(entry.command, Command::EnableSemantics { .. });
     ensure!(
         is_first || is_silent && state::normalize(state)?.to_bytes() == state.to_bytes(),
-        "this gateway stopped before it applied the entry, and others may have applied it; run the previous version on all gateways \
-         again, and stop them one by one, the leader last"
+        "another gateway may have applied the entry with the first release"
     );
     Ok(entry.command)
 }
