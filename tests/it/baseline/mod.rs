@@ -1,4 +1,5 @@
-//! The current build continues with the data of every baseline, and keeps its interfaces. `tests/baseline/README.md` describes the files.
+//! The current build continues with the data of every baseline, and keeps the interfaces of the latest one. `tests/baseline/README.md`
+//! describes the files.
 
 mod converted;
 mod first;
@@ -8,9 +9,7 @@ mod responses;
 
 use std::path::PathBuf;
 
-/// The baselines that are releases: all but the first.
-fn releases() -> Vec<PathBuf> {
-    let releases = spalla_tests::baseline::folders().split_off(1);
-    assert!(!releases.is_empty(), "tests/baseline has no release");
-    releases
+/// The only baseline with recorded interfaces.
+fn latest_release() -> PathBuf {
+    spalla_tests::baseline::folders().pop().expect("tests/baseline has a release")
 }

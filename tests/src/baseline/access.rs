@@ -50,7 +50,7 @@ pub async fn store_files_and_secrets(api: &Api, recording: &mut Recording) {
     api.declare(&format!("{{ kind: site, name: plant, title: Plant, time_zone: Europe/Berlin, floors: [ {floor} ] }}")).await;
     for path in ["/organisation/logo", "/sites/plant/floors/0/picture"] {
         assert_eq!(api.get(path).await.text, PICTURE, "GET {path}");
-        recording.pictures.insert(path.into(), PICTURE.into());
+        recording.files.insert(path.into(), PICTURE.into());
     }
 
     api.declare("{ kind: webhook, name: desk, authentication: { bearer: { use: desk } }, events: [ { type: acme.desk.rang } ] }").await;
@@ -119,7 +119,7 @@ async fn wait_record(api: &Api, id: &str, state: &str) {
 }
 
 /// Sends a request that must succeed, and returns the body of its response.
-async fn send(api: &Api, method: &str, path: &str, body: &str) -> Value {
+pub(super) async fn send(api: &Api, method: &str, path: &str, body: &str) -> Value {
     let media_type = if body.starts_with('{') { "application/json" } else { "application/octet-stream" };
     let request = api.request(method, path).header("content-type", media_type).body(body.to_owned());
     let response = api.send(request).await.expect("a response");

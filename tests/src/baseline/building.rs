@@ -194,6 +194,15 @@ impl Building {
         until(&format!("the visit {instance} is {state}"), async || (self.visit(instance).await?.state == state).then_some(())).await;
     }
 
+    /// Waits until this emergency plan is in force, or no longer.
+    pub async fn wait_plan(&self, plan: &str, is_in_force: bool) {
+        until(&format!("the plan {plan} is in force: {is_in_force}"), async || {
+            let emergencies = self.api.try_get("/emergencies").await?;
+            (emergencies.data().as_array()?.iter().any(|emergency| emergency["plan"] == plan) == is_in_force).then_some(())
+        })
+        .await;
+    }
+
     pub async fn wait_status(&self, instance: &str, status: &str) {
         until(&format!("the instance {instance} is {status}"), async || (self.instance(instance).await?.status == status).then_some(()))
             .await;

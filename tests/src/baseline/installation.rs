@@ -72,6 +72,12 @@ impl Installation {
         Timestamp(wall_now().millis() + self.clock_offset_ms)
     }
 
+    /// Sets the clock of the machine, for the programs that start from now on.
+    pub fn set_time(&mut self, now: Timestamp) {
+        self.clock_offset_ms = now.millis() - wall_now().millis();
+        self.machine.set_clock_offset_ms(self.clock_offset_ms);
+    }
+
     /// Changes `spalla.toml` without the types of this build, so that it has only keys that its own release knows.
     pub fn configure(&self, change: impl FnOnce(&mut toml::Table)) {
         let mut settings = std::fs::read_to_string(&self.node.config).expect("settings").parse().expect("TOML");

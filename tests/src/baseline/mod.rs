@@ -8,8 +8,12 @@ mod access;
 pub mod building;
 pub mod installation;
 pub mod interfaces;
+pub mod killed;
 pub mod populate;
 pub mod recording;
+pub mod second_names;
+pub mod work;
+pub mod writes;
 
 use std::path::{Path, PathBuf};
 

@@ -5,6 +5,7 @@ use super::building::{Building, DEVICES, PASSWORD, post};
 use super::copy;
 use super::installation::{Installation, PARTS};
 use super::recording::Recording;
+use super::work;
 use crate::api::Api;
 use crate::mesh::json_output;
 use crate::node::Node;
@@ -32,10 +33,12 @@ use std::path::Path;
 
 /// 2026-01-05T08:00:00Z. Long ago, so that a test that depends on the date fails at once, and not some months after the release.
 const START: Timestamp = Timestamp(1_767_600_000_000);
+/// 2026-01-04T18:00:20Z: the installation is set up, and keeps its first reading.
+const EVENING_BEFORE: Timestamp = Timestamp(1_767_549_620_000);
 /// The lowest value allowed, so that the mesh group has a snapshot and entries after it.
 const SNAPSHOT_EVERY: i64 = 100;
 /// The parts of `config` that the gateway gets.
-const APPLIED: [&str; 12] = [
+const APPLIED: [&str; 16] = [
     "profiles",
     "sites.yaml",
     "roles.yaml",
@@ -45,7 +48,11 @@ const APPLIED: [&str; 12] = [
     "pools.yaml",
     "policies.yaml",
     "flows",
-    "site-flows",
+    "site-flows/alarm.yaml",
+    "site-flows/fire-release.yaml",
+    "site-flows/open-door.yaml",
+    "site-flows/open-for-responders.yaml",
+    "plans",
     "three-buildings/visits.yaml",
     "three-buildings/flow-settings.yaml",
 ];
@@ -55,26 +62,39 @@ pub const HOST: &str = "user:anna@example.com";
 /// Writes `gateway`, `mesh-ca`, `cloud`, `mesh.backup` and `recording.json` into `baseline`, which has the folder `config`.
 pub async fn populate(program: &Path, baseline: &Path) {
     let mut recording = Recording::default();
-    let mut installation = Installation::init(program, START);
+    let mut installation = Installation::init(program, EVENING_BEFORE);
+    let push_service = format!("http://{}", crate::stub_system::start(|_| Some(json!({}))).await);
     installation.configure(|settings| {
         let peers = settings["peers"].as_table_mut().expect("a section");
         peers.extend(["snapshot_every", "snapshot_keep"].map(|key| (key.to_owned(), SNAPSHOT_EVERY.into())));
+        let notify = settings.entry("notify").or_insert(toml::Table::new().into()).as_table_mut().expect("a section");
+        notify.insert("push_services".into(), vec![push_service.clone()].into());
     });
     let password = installation.create_control_plane();
     let control_plane = installation.start_control_plane(&password).await;
     recording.secrets.insert("control plane".into(), password);
-    let cloud = control_plane.api.clone();
-    let code = cloud.expect(|| CreateCode { body: CodeRequest { organisation: String::new() } }).await.data.code;
+    let code = control_plane.api.expect(|| CreateCode { body: CodeRequest { organisation: String::new() } }).await.data.code;
     json_output(&installation.node.cli(&["cloud", "claim", &code, "--json"]));
     installation.start_gateway(Some(&control_plane)).await;
 
+    declare(&installation.node, &baseline.join("config"), &mut recording).await;
+    work::keep_first_reading(&installation.node).await;
+    assert!(installation.node.stop().await.success());
+    control_plane.stop();
+
+    installation.set_time(START.plus(20_000));
+    let control_plane = installation.start_control_plane(&recording.secrets["control plane"]).await;
+    let cloud = control_plane.api.clone();
+    installation.start_gateway(Some(&control_plane)).await;
     let node = &installation.node;
-    declare(node, &baseline.join("config"), &mut recording).await;
     let building = Building::connect(node).await;
+    work::raise_excursion(node).await;
     access::store_files_and_secrets(&node.api, &mut recording).await;
     access::admit_staff(node, &baseline.join("config"), &building, &mut recording).await;
     receive_visitors(&building, &mut recording).await;
-    use_control_plane(&building, &cloud, &mut recording).await;
+    work::fill_registers(&building, &mut recording).await;
+    work::subscribe_to_push(&building.log_in("rita").await, &push_service, &mut recording).await;
+    use_control_plane(&building, &cloud).await;
     start_emergency(&building, &mut recording).await;
     propose_change(&building).await;
     record_gateway(&node.api, &mut recording).await;
@@ -90,12 +110,14 @@ pub async fn populate(program: &Path, baseline: &Path) {
     record_control_plane(&cloud, &mut recording).await;
     control_plane.stop();
     recording.stopped_at = installation.now();
+    // Another program may have that port later. A gateway sends nothing to a service on its own machine that is not listed.
+    installation.configure(|settings| drop(settings["notify"].as_table_mut().expect("a section").remove("push_services")));
 
     for part in PARTS {
         copy(&installation.folder.path().join(part), &baseline.join(part));
     }
-    // The reserve only takes up space.
-    for file in ["gateway/data/reserve", "gateway/gateway.log"] {
+    // The reserves only take up space.
+    for file in ["gateway/data/reserve", "gateway/data/log-reserve", "gateway/gateway.log"] {
         std::fs::remove_file(baseline.join(file)).expect("removed");
     }
     recording.write(baseline);
@@ -106,14 +128,15 @@ async fn declare(node: &Node, config: &Path, recording: &mut Recording) {
         let files: Vec<String> = parts.iter().map(|part| format!("--file={}", config.join(part).display())).collect();
         json_output(&node.cli(&["apply", "--json"].into_iter().chain(files.iter().map(String::as_str)).collect::<Vec<_>>()));
     };
+    node.api.wait_for_default_flows().await;
     apply(&APPLIED[..1]);
-    for (id, profile) in DEVICES {
+    for (id, profile) in DEVICES.into_iter().chain([(work::SENSOR, "temperature-sensor")]) {
         let body = NewDevice { id: id.into(), profile: Some(profile.into()), password: Some(PASSWORD.into()), ..NewDevice::default() };
         node.api.expect(|| AddDevice { body: body.clone() }).await;
     }
     apply(&APPLIED[1..]);
     node.api.declare("{ kind: person, id: oscar@example.com, name: Oscar Operator, roles: [ operator ] }").await;
-    for person in ["anna", "rita", "gus", "olga", "oscar"] {
+    for person in ["anna", "rita", "gus", "fay", "olga", "oscar"] {
         let code = node.api.expect(|| CreateLoginCode { person: format!("{person}@example.com") }).await.data.code;
         node.api.start_session(LoginRequest { person: None, password: Some(PASSWORD.into()), code: Some(code) }).await;
     }
@@ -170,7 +193,7 @@ async fn receive_visitors(building: &Building, recording: &mut Recording) {
 }
 
 /// Leaves an operator, a label, an alarm route, a finished rollout, and a lockdown that is in force.
-async fn use_control_plane(building: &Building, cloud: &Api, recording: &mut Recording) {
+async fn use_control_plane(building: &Building, cloud: &Api) {
     let role = RoleRequest { name: "vic".into(), organisation: ORGANISATION.into(), role: Role::Viewer, is_shared: false };
     cloud.expect(|| GiveRole { body: role.clone() }).await;
     let id = until("the control plane lists the building", async || {
@@ -202,9 +225,7 @@ async fn use_control_plane(building: &Building, cloud: &Api, recording: &mut Rec
         minutes: 600,
     };
     cloud.expect(|| StartLockdown { body: lockdown.clone() }).await;
-    let instance = wait_site_instance(&building.api, "spalla/lockdown", None).await;
-    building.wait_position(&instance, "waitForEnd").await;
-    recording.instances.insert("lockdown".into(), instance);
+    building.wait_plan("lockdown", true).await;
     until("the control plane shows the lockdown", async || {
         let lockdowns = cloud.try_call(ListLockdowns { query: LockdownQuery::default() }).await?.data;
         // Some doors are not connected.
@@ -279,6 +300,16 @@ async fn record_gateway(api: &Api, recording: &mut Recording) {
         "/sites/hq/floors",
         "/sites/hq/alarms",
         "/flows/spalla/visitor/settings?site=hq",
+        "/registers",
+        "/registers/tools/entries?state=all",
+        "/registers/repair/entries?state=all",
+        "/resources/rota/facility",
+        "/duties",
+        "/monitors/hq/cold-store",
+        work::CURVES,
+        work::BOOKED_DAY,
+        "/sites/hq/emergency-plans",
+        "/emergencies",
     ];
     let mut paths: Vec<String> = lists.map(str::to_owned).into();
     for group in ["mesh", "site:hq"] {
@@ -286,9 +317,10 @@ async fn record_gateway(api: &Api, recording: &mut Recording) {
     }
     paths.extend(recording.instances.values().map(|instance| format!("/instances/{instance}")));
     paths.extend(recording.visits.values().map(|visit| format!("/visits/{visit}")));
+    paths.extend(recording.entries.values().map(|entry| format!("/entries/{entry}")));
     paths.push(format!("/instances/{}/trace", recording.instances["gone"]));
     for path in paths {
-        recording.gateway.record(api, &path, &["local_time", "running", "totals", "is_restored", "entrances_offline"]).await;
+        recording.gateway.record(api, &path, &["local_time", "running", "totals", "is_restored", "entrances_offline", "now"]).await;
     }
     // The task of the lockdown lists the doors that are not connected at the moment.
     let work_items = recording.gateway.0.get_mut("/work-items").and_then(|list| list.as_array_mut()).expect("a list");

@@ -24,9 +24,12 @@ pub struct Recording {
     /// What the entrance decided about each card: `granted`, or the reason of the denial.
     #[serde(default)]
     pub cards: BTreeMap<String, String>,
-    /// Uploaded SVG pictures, by the path that returns them.
+    /// Ids of the entries of registers, by their part in the data.
     #[serde(default)]
-    pub pictures: BTreeMap<String, String>,
+    pub entries: BTreeMap<String, String>,
+    /// Uploaded pictures and attachments, by the path that returns them.
+    #[serde(default, alias = "pictures")]
+    pub files: BTreeMap<String, String>,
     /// QR codes, tokens and passwords that the program created.
     pub secrets: BTreeMap<String, String>,
     pub gateway: Responses,
@@ -35,7 +38,9 @@ pub struct Recording {
 
 impl Recording {
     pub fn read(baseline: &Path) -> Self {
-        serde_json::from_slice(&std::fs::read(baseline.join(FILE_NAME)).expect("a recording")).expect("JSON")
+        let mut recording: Self = serde_json::from_slice(&std::fs::read(baseline.join(FILE_NAME)).expect("a recording")).expect("JSON");
+        recording.gateway.0.values_mut().for_each(super::second_names::remove_from_json);
+        recording
     }
 
     pub fn write(&self, baseline: &Path) {

@@ -3,7 +3,7 @@
 use super::upgrade::git;
 use crate::baseline::installation::Installation;
 use crate::baseline::interfaces::{self, Facts};
-use crate::baseline::{self, copy, populate};
+use crate::baseline::{self, copy, killed, populate};
 use anyhow::{Context, Result, ensure};
 use spalla_broker::clock::wall_now;
 use std::path::{Path, PathBuf};
@@ -50,6 +50,7 @@ fn freeze(args: Args) -> Result<PathBuf> {
     std::fs::remove_dir_all(draft.path().join("config/monitoring"))?;
     tokio::runtime::Builder::new_multi_thread().enable_all().build()?.block_on(async {
         populate::populate(&program, draft.path()).await;
+        killed::write(&program, draft.path()).await;
         write_interfaces(&program, &root, &draft.path().join("interfaces")).await
     })?;
     let folder = baseline::folder(u32::try_from(earlier.len())? + 1);

@@ -1,9 +1,11 @@
 //! `cargo run -p spalla-tests -- upgrade`: upgrades a running mesh from an older build to this one, and compares the states of all gateways.
 //! It does so for each baseline, or for one commit or program.
 //!
-//! From the previous release, the gateways are upgraded one after the other, while instances and visits run. From an older one, all stop.
+//! From the previous release, the gateways are upgraded one after the other, under a load of writes, while instances and visits run.
+//! From an older one, all stop.
 
 use crate::api::start_instance;
+use crate::baseline::writes;
 use crate::entrance::{Entrance, EntranceLogins, card_holder, declare_entrances};
 use crate::{Api, Mesh, Node, baseline, until};
 use anyhow::{Context, Result, ensure};
@@ -16,6 +18,7 @@ use spalla_api::mesh::members::{ShowMeshStatus, ShowStateDigest};
 use spalla_api::resources::apply::{ApplyQuery, ApplyResources};
 use spalla_node::legacy::is_too_old;
 use spalla_shared::semantics::VERSION;
+use std::cell::RefCell;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 
@@ -151,10 +154,17 @@ async fn upgrade_one_by_one(mesh: &mut Mesh, newer: &Path, instances: &mut Vec<S
     for (index, node) in mesh.nodes[..SITES.len()].iter().enumerate() {
         visits.push((index, check_in(&node.api, visits.len()).await));
     }
+    let apis: Vec<Api> = mesh.nodes.iter().map(|node| node.api.clone()).collect();
+    writes::declare(&apis[0]).await;
+    let acknowledged = RefCell::default();
     for (upgraded, site) in SITES.iter().enumerate() {
-        ensure!(mesh.nodes[upgraded].stop().await.success(), "the older gateway of {site} did not stop cleanly");
-        start_newer(&mut mesh.nodes[upgraded], newer);
-        mesh.wait_ready().await;
+        let restart = async {
+            ensure!(mesh.nodes[upgraded].stop().await.success(), "the older gateway of {site} did not stop cleanly");
+            start_newer(&mut mesh.nodes[upgraded], newer);
+            mesh.wait_ready().await;
+            Ok(())
+        };
+        writes::write_during(&apis, &acknowledged, restart).await?;
         // At the upgraded gateway, and at one that still runs the older build, if any is left.
         for (index, name) in [(upgraded, "newer"), (SITES.len() - 1, "last")] {
             deploy_and_start(mesh, index, &format!("{name}-{site}"), instances).await?;
@@ -164,6 +174,9 @@ async fn upgrade_one_by_one(mesh: &mut Mesh, newer: &Path, instances: &mut Vec<S
         eprintln!("{site} is upgraded; the audit trails are equal, {} instances and {} visits are running", instances.len(), visits.len());
     }
     wait_newest_semantics(mesh).await;
+    let acknowledged = acknowledged.into_inner();
+    acknowledged.assert_kept(mesh, &apis[0]).await;
+    eprintln!("none of the {} writes that were acknowledged during the restarts is lost", acknowledged.count());
     for (index, logins) in entrances.iter().enumerate() {
         let api = &mesh.nodes[index].api;
         let mut entrance = Entrance::connect(api, logins).await;

@@ -37,8 +37,8 @@ impl Session {
             ("config", baseline.join("config").display().to_string()),
         ];
         let visits = recording.visits.into_iter().map(|(stage, id)| (format!("visit {stage}"), id));
-        let recorded =
-            recording.instances.into_iter().chain(visits).chain(recording.secrets).map(|(name, value)| (name.replace(' ', "-"), value));
+        let recorded = recording.instances.into_iter().chain(visits).chain(recording.entries).chain(recording.secrets);
+        let recorded = recorded.map(|(name, value)| (name.replace(' ', "-"), value));
         let variables = recorded.chain(own.map(|(name, value)| (name.to_owned(), value))).collect();
         // Without a pool: the gateway closes connections that are idle while commands run.
         let http = reqwest::Client::builder().timeout(STEP_TIMEOUT).pool_max_idle_per_host(0).no_proxy().build().expect("an HTTP client");
