@@ -17,6 +17,8 @@ const GATES: &[&str] = &[
     "shared/src/semantics.rs",
     // Refuses a gateway that is older than the previous release.
     "gateway/node/src/legacy.rs",
+    // Writes a snapshot when a version begins.
+    "gateway/consensus/src/applying/applier.rs",
     // Stops a build that is older than the mesh.
     "shared/engine/src/state/mod.rs",
 ];

@@ -56,7 +56,8 @@ fn early_words_do_not_return() {
     let mut found = Vec::new();
     for file in files {
         let name = file.strip_prefix(&root).expect("inside").to_string_lossy().into_owned();
-        if ["tests/it/tidy.rs", "gateway/compat/", "tests/baseline/0/"].iter().any(|exempt| name.starts_with(exempt)) {
+        let about_early_words = ["tests/it/tidy.rs", "gateway/compat/", "tests/baseline/0/", "tests/src/baseline/second_names.rs"];
+        if about_early_words.iter().any(|exempt| name.starts_with(exempt)) {
             continue;
         }
         let text = std::fs::read_to_string(&file).expect("UTF-8").to_lowercase();

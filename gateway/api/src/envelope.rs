@@ -105,17 +105,3 @@ impl<T: ToSchema> ToSchema for Page<T> {
         Read::<T>::schemas(schemas);
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use serde_json::json;
-
-    #[test]
-    fn a_list_without_a_total_has_as_many_items_as_it_contains() {
-        let mut page = json!({ "data": ["a", "b"], "freshness": { "applied": 7, "stale": false } });
-        assert_eq!(Page::<String>::deserialize(&page).unwrap().total, 2);
-        page["total"] = json!(40);
-        assert_eq!(Page::<String>::deserialize(&page).unwrap().total, 40);
-    }
-}

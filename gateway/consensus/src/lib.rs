@@ -65,5 +65,5 @@ pub mod parts {
     pub use crate::types::{
         ApplyResponse, LeaderId, LogId, Membership, Proposal, RaftEntry, RaftVote, RawBytes, Snapshot, SnapshotMeta, index_of,
     };
-    pub use openraft::EntryPayload;
+    pub use openraft::{BasicNode, EntryPayload, Membership as MemberSet};
 }

@@ -22,6 +22,7 @@ use openidconnect::{
     AsyncHttpClient, ClientId, ClientSecret, CsrfToken, HttpRequest, HttpResponse, IssuerUrl, Nonce, PkceCodeChallenge, RedirectUrl, Scope,
 };
 use serde_json::Value;
+use spalla_shared::text_file::decode_unicode;
 use std::sync::Arc;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
@@ -73,8 +74,12 @@ pub struct SingleSignOn {
 impl SingleSignOn {
     /// `public_url`: of this gateway. The provider must know `PUBLIC_URL/login/single-sign-on` as a redirect address.
     pub fn new(config: Settings, public_url: &str) -> Result<Self, String> {
-        let secret =
-            config.client_secret_file.as_ref().map(spalla_shared::text_file::read).transpose().map_err(|error| error.to_string())?;
+        let secret = config
+            .client_secret_file
+            .as_ref()
+            .map(|file| std::fs::read(file).and_then(decode_unicode))
+            .transpose()
+            .map_err(|error| error.to_string())?;
         // Without redirects, so that the provider cannot lead requests to other services in this network.
         let mut http = reqwest::Client::builder().timeout(REQUEST_TIME_MAX).redirect(reqwest::redirect::Policy::none());
         if let Some(ca) = &config.ca {

@@ -106,9 +106,11 @@ impl Client {
             (None, None) => bail!(usage_error(format!("not logged in at {base}; use `spalla login --api {base}`, or --token-file FILE"))),
         };
         let token = match token_file {
-            Some(file) => {
-                text_file::read(&file).with_context(|| format!("cannot read the token file {}", file.display()))?.trim().to_owned()
-            }
+            Some(file) => std::fs::read(&file)
+                .and_then(text_file::decode_unicode)
+                .with_context(|| format!("cannot read the token file {}", file.display()))?
+                .trim()
+                .to_owned(),
             None => token.map(str::to_owned).or(session).unwrap_or_default(),
         };
         let mut http = reqwest::Client::builder().timeout(std::time::Duration::from_secs(30));

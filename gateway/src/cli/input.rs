@@ -14,7 +14,7 @@ const FILES_MAX: usize = spalla_shared::flow::document::DOCUMENT_COUNT_MAX;
 /// Parses JSON from an argument: the text itself, or the file after `@`.
 pub fn json_argument(name: &str, text: &str) -> Result<Value> {
     let (text, source) = match text.strip_prefix('@') {
-        Some(path) => match text_file::read(path) {
+        Some(path) => match std::fs::read(path).and_then(text_file::decode_unicode) {
             Ok(text) => (text, path.to_owned()),
             Err(error) => bail!(usage_error(format!("--{name} {path}: {error}"))),
         },
@@ -44,7 +44,7 @@ fn list_below(path: &Path, is_hidden: bool, files: &mut Vec<PathBuf>) -> Result<
         let starts_with_dot = |path: &Path| path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."));
         return entries.iter().try_for_each(|path| list_below(path, is_hidden || starts_with_dot(path), files));
     }
-    if is_hidden && !text_file::read(path).is_ok_and(|text| is_meant_for_spalla(&text)) {
+    if is_hidden && !std::fs::read(path).and_then(text_file::decode_unicode).is_ok_and(|text| is_meant_for_spalla(&text)) {
         return Ok(());
     }
     if files.len() >= FILES_MAX {
@@ -70,7 +70,8 @@ pub fn read_text(path: &Path) -> Result<String> {
         let mut bytes = Vec::new();
         return std::io::stdin().read_to_end(&mut bytes).and_then(|_| text_file::decode_unicode(&bytes)).context("standard input");
     }
-    library_text(path).map_or_else(|| text_file::read(path).with_context(|| path.display().to_string()), Ok)
+    library_text(path)
+        .map_or_else(|| std::fs::read(path).and_then(text_file::decode_unicode).with_context(|| path.display().to_string()), Ok)
 }
 
 /// The resources that a file declares. The error names the file and position of each mistake.

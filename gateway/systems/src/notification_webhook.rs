@@ -7,6 +7,7 @@ use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 use spalla_broker::blocking;
 use spalla_shared::problem::Problem;
+use spalla_shared::text_file::decode_unicode;
 use spalla_shared::time::Timestamp;
 use std::path::{Path, PathBuf};
 
@@ -24,7 +25,7 @@ pub struct Webhook {
 
 /// Reads the file with the secret: base64, with or without `whsec_`. The error names the file.
 pub fn read_secret(path: &Path) -> Result<Vec<u8>, String> {
-    let text = spalla_shared::text_file::read(path).map_err(|error| format!("cannot read {}: {error}", path.display()))?;
+    let text = std::fs::read(path).and_then(decode_unicode).map_err(|error| format!("cannot read {}: {error}", path.display()))?;
     let text = text.trim();
     let secret = BASE64.decode(text.strip_prefix(SECRET_PREFIX).unwrap_or(text)).ok().filter(|secret| SECRET_LEN.contains(&secret.len()));
     secret.ok_or_else(|| format!("{} does not contain 24 to 64 bytes in base64", path.display()))

@@ -13,6 +13,7 @@ use spalla_shared::connector::Authentication;
 use spalla_shared::flow::oauth2::OAuth2;
 use spalla_shared::flow::plan::{AuthenticationScheme, Plan};
 use spalla_shared::flow::{Host, SecretUse, document};
+use spalla_shared::text_file::decode_unicode;
 use spalla_shared::topic::is_level;
 use spalla_shared::value::{Object, Value};
 use std::path::PathBuf;
@@ -135,7 +136,7 @@ impl SecretFolder {
         if length > len_max {
             return Err(unreadable());
         }
-        tokio::fs::read(&path).await.and_then(|bytes| spalla_shared::text_file::decode_unicode(&bytes)).map_err(|_| unreadable())
+        tokio::fs::read(&path).await.and_then(decode_unicode).map_err(|_| unreadable())
     }
 
     /// The secrets that a flow uses, each with the error that a call would have, as far as it is known before the flow runs.

@@ -2,6 +2,7 @@
 //! renamed field of the API fails a test and does not leave a gap on a page.
 
 use crate::assets;
+use crate::words::reader::{language, site_name};
 use crate::words::times::Calendar;
 use crate::words::translations::Words;
 use crate::words::{look_alikes, right_to_left, times};
@@ -162,10 +163,6 @@ fn unescape(html: &str) -> String {
     entities.iter().fold(html.to_owned(), |text, (entity, sign)| text.replace(entity, sign))
 }
 
-pub(crate) fn language(state: &State) -> String {
-    state.lookup("language").map(|language| language.to_string()).unwrap_or_default()
-}
-
 /// `icon("door-open")`: a drawing of `vendor/lucide`, hidden from screen readers because a text is always next to it.
 fn icon(name: &str) -> Result<Value, Error> {
     static DRAWN: Mutex<BTreeMap<String, Value>> = Mutex::new(BTreeMap::new());
@@ -208,13 +205,6 @@ fn time_at(state: &State, at: Value, site: Value) -> String {
     let known = sites.try_iter().into_iter().flatten().find(|known| known.get_attr("name").is_ok_and(|name| name == site));
     let (own, of_page) = (known.and_then(|known| known.get_attr("time_zone").ok()).unwrap_or_default(), zone(state));
     calendar_in(state, own.as_str().unwrap_or(&of_page)).day_time_beside(&at, &of_page)
-}
-
-/// The name of a building for people. `sites`: as in the answer of `/api/v1/whoami`.
-pub(crate) fn site_name(id: &str, sites: Value) -> String {
-    let text = |site: &Value, key: &str| site.get_attr(key).ok().and_then(|text| text.as_str().map(str::to_owned));
-    let mut titles = sites.try_iter().into_iter().flatten().filter(|site| text(site, "name").as_deref() == Some(id));
-    titles.find_map(|site| text(&site, "title")).filter(|title| !title.is_empty()).unwrap_or_else(|| id.to_owned())
 }
 
 /// `guard`, `role:guard` or `guard@hq` as the titles of the role and its building.

@@ -3,7 +3,6 @@
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::{Encoding, UTF_8};
 use std::io;
-use std::path::Path;
 
 /// Bytes that the detector reads, from the first one outside ASCII. It tries each of them in more than twenty encodings.
 const SAMPLE_LEN_MAX: usize = 256 * 1024;
@@ -38,19 +37,19 @@ pub fn decode(bytes: &[u8], label: Option<&str>) -> Result<(String, Option<Encod
     }
     let is_unicode = encoding.output_encoding() == UTF_8;
     let is_guessed = label.is_none() && !is_unicode;
+    // No one types these. They stand for letters of an encoding that cannot be detected, and would be dropped from a name.
+    let has_unassigned_byte = |line: &str| line.contains(|letter: char| letter.is_control() && !letter.is_ascii());
+    if is_guessed && let Some(before) = text.lines().position(has_unassigned_byte) {
+        return Err(DecodeError::Malformed { line: before + 1, encoding: encoding.name() });
+    }
     let guess = is_guessed.then(|| EncodingGuess { name: encoding.name(), example: example(&text) });
     Ok((text.into_owned(), guess))
 }
 
 /// For formats that prescribe Unicode, such as YAML, JSON and TOML, and for secrets. No preview would show a wrong guess there.
-pub fn decode_unicode(bytes: &[u8]) -> io::Result<String> {
-    let (text, _) = decode(bytes, Some(UTF_8.name())).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))?;
+pub fn decode_unicode(bytes: impl AsRef<[u8]>) -> io::Result<String> {
+    let (text, _) = decode(bytes.as_ref(), Some(UTF_8.name())).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))?;
     Ok(text)
-}
-
-/// Reads a file with [`decode_unicode`].
-pub fn read(path: impl AsRef<Path>) -> io::Result<String> {
-    decode_unicode(&std::fs::read(path)?)
 }
 
 fn detect(bytes: &[u8]) -> &'static Encoding {
@@ -87,6 +86,13 @@ mod tests {
     fn another_encoding_is_refused_with_its_line_where_unicode_is_prescribed() {
         assert!(decode_unicode(b"kind: person\nname: Zo\xEB\n").unwrap_err().to_string().starts_with("line 2 is not UTF-8"));
         assert!(decode_unicode(b"\xFF\xFEk\0i").is_err());
+    }
+
+    #[test]
+    fn a_guess_that_loses_letters_is_refused() {
+        let of_ms_dos = b"Personalnummer;Name;Abteilung\r\n301;J\x81rgen Gr\x94\xE1e;B\x81ro\r\n302;Ren\x82 K\x84\xE1mann;K\x81che\r\n";
+        let error = decode(of_ms_dos, None).unwrap_err();
+        assert!(matches!(error, DecodeError::Malformed { line: 2, .. }), "{error}");
     }
 
     #[test]

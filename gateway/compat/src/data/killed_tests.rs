@@ -6,7 +6,7 @@ use futures::executor::block_on;
 use rcgen::{BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair};
 use spalla_broker::rpc::{Server, Tls};
 use spalla_consensus::parts::{
-    Change, EntryPayload, LogId, LogStore, RaftEntry, RaftVote, SnapshotStore, decode_meta, encode_entry, index_of,
+    BasicNode, Change, EntryPayload, LogId, LogStore, MemberSet, RaftEntry, RaftVote, SnapshotStore, decode_meta, encode_entry, index_of,
 };
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -88,8 +88,8 @@ impl Gateways {
         entries.retain(|entry| entry.log_id.index <= ends.log);
         for entry in &mut entries {
             if let EntryPayload::Membership(members) = &mut entry.payload {
-                let nodes: BTreeMap<_, _> = self.members.iter().map(|(id, (at, _))| (*id, openraft::BasicNode::new(at))).collect();
-                *members = openraft::Membership::new(vec![nodes.keys().copied().collect()], nodes).unwrap();
+                let nodes: BTreeMap<_, _> = self.members.iter().map(|(id, (at, _))| (*id, BasicNode::new(at))).collect();
+                *members = MemberSet::new(vec![nodes.keys().copied().collect()], nodes).unwrap();
             }
             change(entry);
         }

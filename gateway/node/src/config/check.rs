@@ -5,6 +5,7 @@ use crate::uplink::rollout_signature;
 use rustls_pki_types::UnixTime;
 use spalla_history::{Kind, Retention};
 use spalla_service::pem;
+use spalla_shared::text_file::decode_unicode;
 use spalla_shared::topic::{NAME_RULE, is_name};
 use spalla_systems::notification_webhook;
 use std::collections::BTreeSet;
@@ -329,7 +330,7 @@ impl Problems {
                 );
             }
         }
-        match spalla_shared::text_file::read(&config.api.token_file) {
+        match std::fs::read(&config.api.token_file).and_then(decode_unicode) {
             Ok(token) if token.trim().len() < TOKEN_LEN_MIN => {
                 self.report("api.token_file", "the token is too short", format!("use at least {TOKEN_LEN_MIN} random characters"));
             }

@@ -6,6 +6,7 @@ use crate::mesh::certificate_renewal::names_host;
 use figment::providers::{Format, Toml};
 use figment::value::{Dict, Map, Value};
 use figment::{Figment, Metadata, Profile, Provider};
+use spalla_shared::text_file::decode_unicode;
 use std::path::{Path, PathBuf};
 
 /// Prefix of the environment variables. `__` separates levels, as in `SPALLA_API__LISTEN`.
@@ -56,7 +57,8 @@ impl Config {
     pub fn read(path: &Path, variables: impl IntoIterator<Item = (String, String)>) -> Result<Self, LoadError> {
         // Absolute, so that the paths do not depend on the working directory, and an error shows where the file was expected.
         let file = std::path::absolute(path).unwrap_or_else(|_| path.into());
-        let text = spalla_shared::text_file::read(&file)
+        let text = std::fs::read(&file)
+            .and_then(decode_unicode)
             .map_err(|error| LoadError::Unreadable { path: file.clone(), detail: error.to_string() })?;
 
         let mut figment = Figment::from(CurrentKeys(Toml::string(&text)));

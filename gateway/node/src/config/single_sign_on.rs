@@ -3,6 +3,7 @@
 use super::check::Problems;
 use spalla_service::pem;
 use spalla_service::single_sign_on::Settings;
+use spalla_shared::text_file::decode_unicode;
 use std::net::IpAddr;
 use std::path::PathBuf;
 
@@ -24,7 +25,7 @@ impl Problems {
             self.report("single_sign_on.issuer", message, "use the `issuer` that the provider shows in its discovery document");
         }
         if let Some(file) = &settings.client_secret_file {
-            match spalla_shared::text_file::read(file) {
+            match std::fs::read(file).and_then(decode_unicode) {
                 Ok(text) if !text.trim().is_empty() => self.check_permissions("single_sign_on.client_secret_file", file),
                 Ok(_) => self.report("single_sign_on.client_secret_file", "the file is empty", "write the client secret into it"),
                 Err(error) => {

@@ -48,6 +48,7 @@ use spalla_service::single_sign_on::SingleSignOn;
 use spalla_service::tasks::Tasks;
 use spalla_service::{open_file_limit, private_files, systemd};
 use spalla_shared::id::GroupId;
+use spalla_shared::text_file::decode_unicode;
 use spalla_shared::time::Timestamp;
 use spalla_systems::http::{HttpClient, LocalCalls};
 use spalla_systems::notification_webhook::Webhook;
@@ -141,7 +142,7 @@ async fn serve(
     crate::backup::remove_leftovers(&config.data);
     private_files::warn_if_accessible([Some(&*config.data), config.secrets.folder.as_deref()].into_iter().flatten());
     members::finish_interrupted_changes(&config).map_err(anyhow::Error::msg)?;
-    let token = spalla_shared::text_file::read(&config.api.token_file).context("api.token_file")?;
+    let token = std::fs::read(&config.api.token_file).and_then(decode_unicode).context("api.token_file")?;
     let seed = std::fs::read_to_string(&config.credentials.key_file).context("credentials.key_file")?;
     let signing_key: GatewayKey = signed_claims::signing_key(seed.trim()).context("credentials.key_file: not 64 hex digits")?.into();
     let collector =

@@ -4,6 +4,7 @@ use crate::config::{Config, Traces};
 use anyhow::{Context, Result, ensure};
 use reqwest::header::{HeaderMap, HeaderName, HeaderValue};
 use serde_json::{Value, json};
+use spalla_shared::text_file::decode_unicode;
 use std::time::Duration;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
@@ -44,7 +45,8 @@ impl Collector {
 }
 
 fn client(traces: &Traces) -> Result<reqwest::Client> {
-    let read = |file: &std::path::Path| spalla_shared::text_file::read(file).with_context(|| format!("cannot read {}", file.display()));
+    let read =
+        |file: &std::path::Path| std::fs::read(file).and_then(decode_unicode).with_context(|| format!("cannot read {}", file.display()));
     let mut builder = reqwest::Client::builder().timeout(REQUEST_TIMEOUT);
     if let Some(file) = &traces.headers_file {
         let headers = parse_headers(&read(file)?).with_context(|| file.display().to_string())?;

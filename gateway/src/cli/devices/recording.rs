@@ -54,7 +54,7 @@ pub async fn record(client: &Client, RecordArgs { source, file, seconds }: Recor
 
 /// Exit code 1 if a sample is read differently.
 pub fn replay(ReplayArgs { file, with }: &ReplayArgs, json: bool) -> Result<ExitCode> {
-    let text = text_file::read(file).with_context(|| file.display().to_string())?;
+    let text = std::fs::read(file).and_then(text_file::decode_unicode).with_context(|| file.display().to_string())?;
     let recording: Recording = serde_json::from_str(&text)
         .map_err(|error| usage_error(format!("{} is not a recording ({error}); `spalla record` writes one", file.display())))?;
     let definition = with.as_deref().unwrap_or(&recording.definition);

@@ -35,7 +35,7 @@ impl InvalidFile {
 }
 
 pub fn read_text(file: &Path) -> Result<String> {
-    match library_text(file).map_or_else(|| text_file::read(file), Ok) {
+    match library_text(file).map_or_else(|| std::fs::read(file).and_then(text_file::decode_unicode), Ok) {
         Ok(text) => Ok(text),
         Err(error) => bail!(usage_error(format!("cannot read {}: {error}", file.display()))),
     }

@@ -334,7 +334,7 @@ fn list(nodes: &[NodeId]) -> String {
 /// Validates everything locally before the request, because an invitation can be used only once.
 async fn join(connection: &Connection, args: JoinArgs, json: bool) -> Result<ExitCode> {
     let token = match args.token.strip_prefix('@') {
-        Some(path) => text_file::read(path).with_context(|| format!("cannot read --token @{path}"))?,
+        Some(path) => std::fs::read(path).and_then(text_file::decode_unicode).with_context(|| format!("cannot read --token @{path}"))?,
         None => args.token,
     };
     let (site, ports) = (parse_site(&args.site), parse_ports(&args.ports)?);

@@ -106,7 +106,7 @@ fn describe(RolloutRow { state, detail, wave, meshes, applied, waiting, .. }: &R
 }
 
 fn read_key(path: &Path) -> Result<SigningKey> {
-    let text = text_file::read(path).with_context(|| format!("cannot read {}", path.display()))?;
+    let text = std::fs::read(path).and_then(text_file::decode_unicode).with_context(|| format!("cannot read {}", path.display()))?;
     let key: Option<[u8; 32]> = hex::decode(text.trim()).ok().and_then(|bytes| bytes.try_into().ok());
     let Some(key) = key else { bail!("{} is not a key; create one with `spalla cloud key FILE`", path.display()) };
     Ok(SigningKey::from_bytes(&key))

@@ -11,6 +11,7 @@ use spalla_api::systems::mail::{
     Delivery, MailServerSettings, NewMailServer, RemoveMailServer, SendTestMail, SetMailServer, ShowMail, TestMail,
 };
 use spalla_shared::resource::MailProvider;
+use spalla_shared::text_file::decode_unicode;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -127,7 +128,7 @@ async fn set(client: &Client, args: SetArgs) -> Result<Data<Option<MailServerSet
     let user = args.user.or_else(|| current?.user.clone());
     let tenant = args.tenant.or_else(|| current?.tenant.clone());
     let greeting = args.greeting.or_else(|| current?.greeting.clone());
-    let read = |file: PathBuf| spalla_shared::text_file::read(&file).with_context(|| format!("cannot read {}", file.display()));
+    let read = |file: PathBuf| std::fs::read(&file).and_then(decode_unicode).with_context(|| format!("cannot read {}", file.display()));
     let certificate_authority = args.certificate_authority.map(read).transpose()?.or_else(|| current?.certificate_authority.clone());
     let password = args.password.then(|| read_password("Password of the mail server: ")).or_else(|| args.key_file.map(read)).transpose()?;
     if password.as_deref() == Some("") {

@@ -9,6 +9,7 @@ use reqwest::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderValu
 use sha2::{Digest, Sha256};
 use spalla_shared::flow::oauth2::{ClientAuthentication, Encoding, Grant, OAuth2};
 use spalla_shared::problem::Problem;
+use spalla_shared::text_file::decode_unicode;
 use spalla_shared::value::Value;
 use std::sync::Arc;
 use std::time::Duration;
@@ -126,7 +127,7 @@ pub(super) async fn request(http: &HttpClient, transport: Option<Client>, client
     let response = send(transport.as_ref().unwrap_or(http.client_for(&call.url)?), &call, until).await?;
     let status = response.status();
     let bytes = timeout_at(until, read_body(response, RESPONSE_LEN_MAX)).await.unwrap_or_else(|_| Err(timeout_problem()))?;
-    let response = spalla_shared::text_file::decode_unicode(&bytes).ok().and_then(|text| Value::from_json(&text).ok()).unwrap_or_default();
+    let response = decode_unicode(&bytes).ok().and_then(|text| Value::from_json(&text).ok()).unwrap_or_default();
     let token = response.get("access_token").and_then(Value::as_str).filter(|_| status.is_success());
     let Some(token) = token else {
         // One of the codes of the standard, such as `invalid_client`. The description could quote the request.

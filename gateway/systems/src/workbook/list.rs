@@ -79,7 +79,9 @@ pub fn read_grid(bytes: Bytes, columns: &[ListColumn], options: ListOptions) -> 
         let (text, encoding) = text_file::decode(&bytes, options.encoding).map_err(|error| error.to_string())?;
         let start = text.trim_start();
         if start.starts_with('<') || start.starts_with("%PDF") || start.chars().take(16).any(|c| c.is_control() && !c.is_whitespace()) {
-            return Err("it is neither a workbook nor a CSV file; open it in a spreadsheet program, and save it as .xlsx or .csv".into());
+            return Err(
+                "it is neither a workbook nor a CSV file; open it in a spreadsheet program, and save it as .xlsx or as CSV UTF-8".into()
+            );
         }
         let separator = (!delimited::is_json(&text)).then(|| delimited::separator(&text, |cell| headings.find(cell).is_some()));
         let table = separator.map_or_else(|| delimited::json(&text), |separator| delimited::csv(&text, separator))?;

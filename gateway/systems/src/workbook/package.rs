@@ -7,6 +7,7 @@ use super::table::Cells;
 use bytes::Bytes;
 use quick_xml::Reader;
 use quick_xml::events::Event;
+use spalla_shared::text_file::decode_unicode;
 use std::collections::BTreeMap;
 use std::io::{Cursor, Read, Write};
 use zip::write::SimpleFileOptions;
@@ -197,9 +198,7 @@ impl Package {
         }
         let mut bytes = Vec::new();
         let mut part = self.original.by_name(path).map_err(|error| format!("{path}: {error}"))?;
-        part.read_to_end(&mut bytes)
-            .and_then(|_| spalla_shared::text_file::decode_unicode(&bytes))
-            .map_err(|error| format!("{path}: {error}"))
+        part.read_to_end(&mut bytes).and_then(|_| decode_unicode(&bytes)).map_err(|error| format!("{path}: {error}"))
     }
 
     fn workbook(&mut self) -> Result<String, String> {

@@ -9,6 +9,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use fluent_bundle::concurrent::FluentBundle;
 use fluent_bundle::{FluentArgs, FluentResource};
+use spalla_shared::text_file::decode_unicode;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
@@ -95,7 +96,7 @@ fn read(file: &Path) -> Result<Language, String> {
     if file.metadata().is_ok_and(|about| about.len() > FILE_LEN_MAX) {
         return Err(format!("it has more than {} KiB", FILE_LEN_MAX / 1024));
     }
-    let text = spalla_shared::text_file::read(file).map_err(|error| format!("it cannot be read: {error}"))?;
+    let text = std::fs::read(file).and_then(decode_unicode).map_err(|error| format!("it cannot be read: {error}"))?;
     parse(file.file_stem().and_then(|stem| stem.to_str()).unwrap_or_default(), &text)
 }
 

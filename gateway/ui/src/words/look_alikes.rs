@@ -1,6 +1,6 @@
 //! Choices with the same label get what tells them apart: their kind, their building, or their short name.
 
-use crate::words::translations;
+use crate::words::{reader, translations};
 use minijinja::value::ValueKind;
 use minijinja::{Error, State, Value};
 use spalla_shared::resource::Area;
@@ -20,7 +20,7 @@ pub fn differences(state: &mut State, choices: Value, value_key: Value, label: O
         let shown = if shown.is_true() { shown.to_string() } else { value.to_string() };
         by_label.entry(shown.split_whitespace().collect::<Vec<_>>().join(" ")).or_default().push(value);
     }
-    let language = crate::templates::language(state);
+    let language = reader::language(state);
     let sites = state.lookup("me").and_then(|me| me.get_attr("sites").ok()).unwrap_or_default();
     let mut differences = Vec::new();
     for twins in by_label.into_values() {
@@ -44,7 +44,7 @@ fn describe_difference(value: &str, twins: &[&str], language: &str, sites: &Valu
     let compared: Vec<&str> = twins.iter().copied().filter(|twin| words.is_empty() || kind_of_place(twin) == kind).collect();
     for part in parts(value).filter(|part| !compared.iter().all(|twin| parts(twin).any(|other| other == *part))) {
         // If the choices are buildings, their titles are what is equal.
-        words.push(if part == value { part.to_owned() } else { crate::templates::site_name(part, sites.clone()) });
+        words.push(if part == value { part.to_owned() } else { reader::site_name(part, sites.clone()) });
     }
     words.join(", ")
 }
@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn equal_labels_are_told_apart() {
+    fn equal_labels_get_their_differences() {
         let cases: [&[(&str, &str)]; 8] = [
             &[("icu", "ICU (Area)"), ("hq/icu", "ICU (Door)"), ("room/icu", "ICU (Room)"), ("hq/lab", "Lab")],
             &[("hq/main", "Main (R&amp;D &lt;1&gt;)"), ("depot/main", "Main (depot)")],

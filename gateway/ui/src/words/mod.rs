@@ -3,6 +3,7 @@
 pub mod look_alikes;
 pub mod message_words;
 pub mod problems;
+pub mod reader;
 pub mod right_to_left;
 pub mod times;
 pub mod translations;

@@ -8,6 +8,7 @@ pub mod settings;
 
 use crate::command::Checked;
 use crate::core::local_time;
+use crate::core::semantics::{is_switching_on, require};
 use crate::declare::deploy::check_conflicts;
 use crate::declare::kinds::{AfterDeploy, Kind, deployable, with_kind};
 use crate::people::badges::checks::check_formats;
@@ -75,6 +76,12 @@ impl Deployment {
         let checked = Checked { semantics: self.semantics_in(state), declared_index: state.declared_index };
         let resources = self.resources.iter().map(|resource| completed(resource, state.time_of_day())).collect::<Result<_, _>>()?;
         Ok(Command::Deploy { resources, checked, by })
+    }
+
+    /// For a dry run: rejected as the deploy would be while a gateway runs a build that lacks one of its features.
+    pub fn check_supported(&self, state: &State) -> Result<(), Rejection> {
+        let needed = self.semantics_in(state);
+        if is_switching_on(state, needed) { Ok(()) } else { require(state, needed) }
     }
 }
 

@@ -1,7 +1,9 @@
 //! What the versions 1.0.4 and 1.1.0 of the flow language add, and that flows of earlier versions run as before.
 
 use super::harness::{Harness, named};
+use crate::declare::validation::Deployment;
 use crate::record::RecordBody;
+use spalla_shared::id::NodeId;
 use spalla_shared::semantics::{BASELINE, OPEN_WORKFLOW};
 
 const VERSIONS: [&str; 3] = ["1.0.3", "1.0.4", "1.1.0"];
@@ -132,4 +134,16 @@ fn what_an_older_gateway_cannot_compile_needs_the_newer_semantics() {
     assert_eq!(needed("1.0.3", &with_catch("{ do: NOTE }")), BASELINE);
     assert_eq!(needed("1.0.3", &with_catch("{ then: other }")), OPEN_WORKFLOW);
     assert_eq!(needed("1.0.3", &scheduled), OPEN_WORKFLOW);
+}
+
+#[test]
+fn a_dry_run_is_refused_while_a_gateway_cannot_compile_the_flow() {
+    let resources = spalla_shared::resource::read(&in_version("1.0.4", "flow", "do: [ { step: { set: { a: 1 } } } ]")).unwrap();
+    let deployment = Deployment::check(resources).unwrap();
+    let mut state = Harness::new(&[]).state;
+    state.semantics = OPEN_WORKFLOW - 1;
+    state.supported_semantics.insert(NodeId(1), OPEN_WORKFLOW - 1);
+    assert_eq!(&*deployment.check_supported(&state).unwrap_err().code, "unsupported");
+    state.supported_semantics.insert(NodeId(1), OPEN_WORKFLOW);
+    assert!(deployment.check_supported(&state).is_ok(), "the deploy waits until the new version is in force");
 }

@@ -402,7 +402,7 @@ fn the_additions_of_newer_language_versions_are_checked() {
         ("1.0.3", scheduled("{ on: { one: { with: { type: x } } } }"), ""),
         ("1.1.0", scheduled(renamed), ""),
         ("1.0.3", scheduled(renamed), "renamed-type"),
-        ("1.0.4", "do: [ { a: { for: { in: [ 1, { b: 2 } ] }, do: [ { b: { wait: PT1S } } ] } } ]".to_owned(), ""),
+        ("1.0.4", "do: [ { a: { for: { in: [ 1, { b: 2 } ] }, do: [ { b: { set: { c: 1 } } } ] } } ]".to_owned(), ""),
         ("1.2.0", jumps("{ then: d }"), "unsupported"),
     ] {
         let text = format!("document: {{ dsl: '{dsl}', namespace: n, name: m, version: '1.0.0' }}\n{fields}");

@@ -213,6 +213,7 @@ impl Request {
         let state = &*self.app.group.state().read();
         let by = &self.principal.actor;
         self.check_precondition(state)?;
+        deployment.check_supported(state)?;
         if is_large {
             large_deploy::check(state, &deployment, by)?;
         } else {
