@@ -2,6 +2,7 @@
 # Tests the web interface in Chromium, against real gateways. Installs what is missing.
 #
 #   tests/browser/run.sh                 all files; it ends with the time of each, and leaves their output in target/browser
+#   tests/browser/run.sh --skip-longest  all but those in `longest` below, as .ci/run does
 #   tests/browser/run.sh desk.test.mjs   only the named files. Options of `node --test` may precede them
 #
 # SPALLA names the program; without it, this script builds one. SCREENSHOTS=1 leaves pictures in target/screenshots, and WRITE_DOCS=1
@@ -12,8 +13,13 @@ cd "$(dirname "$0")"
 
 # These mostly wait for the clock, so they run one after the other beside the rest.
 waiting=(hospital-fridge food-plant-cold-store office bookings)
-# These begin first, so that none of them is left to run alone at the end.
-longest=(links screens stories journeys builder enterprise-size two-countries-staff builder-lorry enterprise-lockdown emergency-screens pictures)
+# These take more than half of the time. They begin first, so that none of them is left to run alone at the end.
+longest=(links screens journeys stories builder enterprise-size builder-lorry two-countries-staff)
+others=("${longest[@]}")
+if [ "$*" = --skip-longest ]; then
+  others=()
+  shift
+fi
 
 root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi; }
 command -v npm >/dev/null || { echo "install Node.js 26 first: https://nodejs.org" >&2 && exit 1; }
@@ -39,7 +45,6 @@ run_file() {
 export -f run_file
 export logs
 
-others=("${longest[@]}")
 for file in *.test.mjs; do
   [[ " ${waiting[*]} ${longest[*]} " == *" ${file%.test.mjs} "* ]] || others+=("${file%.test.mjs}")
 done

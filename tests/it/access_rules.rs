@@ -177,7 +177,9 @@ async fn a_review_shows_the_last_entry(api: &Api) {
     let olga = api.log_in("olga").await;
     let form =
         until("the review waits", async || Some(olga.try_get("/work-items").await?.text).filter(|text| text.contains("Cem Can"))).await;
-    assert!(form.contains("Anna Arndt (anna), last entry on 20") && form.contains("Cem Can (cem), no entry on record"), "{form}");
+    let (_, day) = form.split_once("Anna Arndt (anna), last entry on ").expect(&form);
+    assert_eq!(day.get(6..9), Some(" 20"), "a day such as 10 Jan 2027: {form}");
+    assert!(form.contains("Cem Can (cem), no entry on record"), "{form}");
 }
 
 async fn an_exit_is_not_shown_as_an_admission(api: &Api, reader: &Device) {

@@ -4,7 +4,7 @@ document:
   dsl: '1.0.3'
   namespace: spalla
   name: access-review
-  version: '2.0.0'
+  version: '2.0.1'
   title: Access review
   summary: Every three months, the owner of each area decides who keeps access to it.
   metadata:
@@ -45,7 +45,8 @@ do:
         title: ${ "Review who has access to " + $context.area }
         form: >-
           ${ .times as $times | [ $context.holders[] | { const: .person, title: ("\(.name) (\(.person)), " + if $times[.person] == null
-               then "no entry on record in the last 100 days" else "last entry on " + $times[.person][:10] end) } ]
+               then "no entry on record in the last 100 days"
+               else "last entry on " + ($times[.person][:10] + "T00:00:00Z" | fromdateiso8601 | strftime("%d %b %Y")) end) } ]
              | { type: "object", properties: { remove: { type: "array", title: "Who no longer needs access", items: { oneOf: . } } } } }
         due: P14D
         escalate: [ '${ "role:" + $settings.operators }' ]
