@@ -123,10 +123,7 @@ const DEFECTS: [(&str, &[&str]); 29] = [
             "src/tests/resilience.rs failed_router_is_replaced_without_losing_acknowledged_messages",
         ],
     ),
-    (
-        "heavy traffic from devices delays everything else that uses the router",
-        &["../tests/src/tools/flood.rs run"],
-    ),
+    ("heavy traffic from devices delays everything else that uses the router", &["../tests/src/tools/flood.rs run"]),
 ];
 
 #[test]

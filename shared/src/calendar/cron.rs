@@ -3,6 +3,7 @@
 //! croner changes how it reads unusual spellings from one release to the next. This module decides what they mean, and gives croner only
 //! numbers, ranges, steps and the plain forms of `L`, `W` and `#`.
 
+use crate::unicode::Letter;
 use croner::{Cron, CronError, CronPattern};
 
 const NICKNAMES: [&str; 6] = ["@YEARLY", "@ANNUALLY", "@MONTHLY", "@WEEKLY", "@DAILY", "@HOURLY"];
@@ -11,7 +12,7 @@ const MONTHS: [&str; 12] = ["JAN", "FEB", "MAR", "APR", "MAY", "JUN", "JUL", "AU
 
 /// Parses five fields, six with seconds first, seven with the year last, or a nickname such as `@daily`.
 pub fn parse(text: &str) -> Result<Cron, CronError> {
-    let text = text.trim().to_uppercase();
+    let text: String = text.trim().chars().flat_map(Letter::capital).collect();
     if NICKNAMES.contains(&text.as_str()) {
         return text.parse();
     }

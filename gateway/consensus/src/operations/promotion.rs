@@ -4,9 +4,9 @@
 use crate::applying::applier::Applier;
 use crate::applying::state_machine::on_deep_stack;
 use crate::error::GroupError;
+use crate::format::records::encode_snapshot;
 use crate::group::Group;
 use crate::log_store::LogStore;
-use crate::format::records::encode_snapshot;
 use crate::mesh::Mesh;
 use crate::offline_recovery::recovery_entries;
 use crate::operations::membership::failed;

@@ -17,7 +17,7 @@ use std::time::Duration;
 #[derive(clap::Subcommand)]
 pub enum CloudCommand {
     /// Run a control plane: the state, alarms and events of all buildings on one page.
-    Run(CloudArgs),
+    Run(Box<CloudArgs>),
     /// Add an operator of all organisations to the control plane, or replace the password of one. The control plane may be running.
     Operator(OperatorArgs),
     /// Connect the mesh of this gateway to a control plane. Its page Installations creates the code.
@@ -46,7 +46,7 @@ pub struct OperatorArgs {
 
 pub fn run(connection: &Connection, command: CloudCommand, json: bool) -> Result<ExitCode> {
     match command {
-        CloudCommand::Run(args) => control_plane::run(args),
+        CloudCommand::Run(args) => control_plane::run(*args),
         CloudCommand::Operator(OperatorArgs { name, store }) => {
             let password = runtime()?.block_on(control_plane::reset_operator(&store, &name))?;
             if json {
