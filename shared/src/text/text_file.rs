@@ -14,6 +14,11 @@ pub enum DecodeError {
     UnknownEncoding(String),
     #[error("line {line} is not {encoding}; correct its letters, and save the file with the encoding UTF-8")]
     Malformed { line: usize, encoding: &'static str },
+    #[error(
+        "the file does not state its encoding, and line {line} is garbled as {encoding}, as in “CSV (MS-DOS)”; save it as “CSV UTF-8”, or \
+         name its encoding"
+    )]
+    WrongGuess { line: usize, encoding: &'static str },
 }
 
 /// A file that is not Unicode does not state its encoding, so a person must be shown what the guess has made of it.
@@ -37,10 +42,8 @@ pub fn decode(bytes: &[u8], label: Option<&str>) -> Result<(String, Option<Encod
     }
     let is_unicode = encoding.output_encoding() == UTF_8;
     let is_guessed = label.is_none() && !is_unicode;
-    // No one types these. They stand for letters of an encoding that cannot be detected, and would be dropped from a name.
-    let has_unassigned_byte = |line: &str| line.contains(|letter: char| letter.is_control() && !letter.is_ascii());
-    if is_guessed && let Some(before) = text.lines().position(has_unassigned_byte) {
-        return Err(DecodeError::Malformed { line: before + 1, encoding: encoding.name() });
+    if is_guessed && let Some(before) = text.lines().position(is_garbled) {
+        return Err(DecodeError::WrongGuess { line: before + 1, encoding: encoding.name() });
     }
     let guess = is_guessed.then(|| EncodingGuess { name: encoding.name(), example: example(&text) });
     Ok((text.into_owned(), guess))
@@ -57,6 +60,14 @@ fn detect(bytes: &[u8]) -> &'static Encoding {
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
     detector.feed(&bytes[..end], end == bytes.len());
     detector.guess(None, Utf8Detection::Allow)
+}
+
+/// The detector does not know the code pages of MS-DOS. Their letters become signs inside a word, and an import without a preview would
+/// store `M”ller` over `Möller`.
+fn is_garbled(line: &str) -> bool {
+    let is_sign = |middle: char| "‚„”‡¡¢¤§".contains(middle) || matches!(middle, '\u{80}'..='\u{9f}' | '\u{3001}'..='\u{3011}');
+    let characters: Vec<char> = line.chars().collect();
+    characters.windows(3).any(|three| three[0].is_ascii_alphabetic() && is_sign(three[1]) && three[2].is_ascii_lowercase())
 }
 
 fn example(text: &str) -> String {
@@ -89,10 +100,16 @@ mod tests {
     }
 
     #[test]
-    fn a_guess_that_loses_letters_is_refused() {
-        let of_ms_dos = b"Personalnummer;Name;Abteilung\r\n301;J\x81rgen Gr\x94\xE1e;B\x81ro\r\n302;Ren\x82 K\x84\xE1mann;K\x81che\r\n";
-        let error = decode(of_ms_dos, None).unwrap_err();
-        assert!(matches!(error, DecodeError::Malformed { line: 2, .. }), "{error}");
+    fn a_guess_that_garbles_names_is_refused_and_punctuation_is_kept() {
+        let of_ms_dos: [&[u8]; 5] =
+            [b"J\x81rgen Gr\x94\xE1e;B\x81ro", b"J\x81rgen M\x81ller", b"Anna M\x94ller", b"J\x94rg Sch\x84fer", b"Jos\x82 Garc\xA1a"];
+        for name in of_ms_dos {
+            let error = decode(&[b"id;name\r\n101;", name, b"\r\n"].concat(), None).unwrap_err();
+            assert!(matches!(error, DecodeError::WrongGuess { line: 2, .. }), "{error}");
+        }
+        let (text, _) = decode(b"Name\nJ\xF6rg O\x92Neill, \x84B\xFCro\x93, \xA7 12\n", None).unwrap();
+        assert_eq!(text, "Name\nJörg O’Neill, „Büro“, § 12\n");
+        assert!(decode(b"Name\nJos\xE9 M\xFCller\nCarla O\x92Clean \x81\x7F ---\n", None).is_ok());
     }
 
     #[test]
