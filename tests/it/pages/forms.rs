@@ -194,7 +194,7 @@ async fn the_short_form_has_fields_and_a_schema_without_properties_has_none(form
 async fn every_form_of_every_ready_flow_can_be_filled_in(forms: &Forms) {
     let mut ready = Vec::new();
     collect_forms(&spalla_tests::mesh::config_folder(), &mut ready);
-    // Flows that have left the library since then are still deployed.
+    // Meshes also run flows of 0.3.0 that the library lacks.
     let mut released = Vec::new();
     collect_forms(&spalla_tests::baseline::folder(4).join("config"), &mut released);
     released.retain(|form| !ready.contains(form));
